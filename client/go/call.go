@@ -15,14 +15,15 @@ const termParts = 5
 // A Call tells a [Hook] which call begins.
 type Call struct {
 	// Operation is one of get, put, delete, put_if, delete_if, update, touch, persist, increment, get_many, put_many,
-	// delete_many, scan, range, execute, lock, unlock and create_bucket.
+	// delete_many, transact, scan, range, count_range, delete_range, execute, lock, unlock and create_bucket.
 	Operation string
 	Bucket    string
 }
 
 // Hook has the function `begin` run before each call, in the caller's goroutine and with the caller's context. Unless
 // it returns nil, the function that it returns runs after the call and all its retries, with the call's error. An
-// update, a batch, a page, and a wait for a lock each count as one call. Watches and renewals don't count.
+// update, a batch, a page, the count or the delete of a range, and a wait for a lock each count as one call. Watches
+// and renewals don't count.
 func Hook(begin func(context.Context, Call) (end func(error))) Option {
 	return func(s *settings) { s.hook = begin }
 }

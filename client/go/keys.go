@@ -19,7 +19,11 @@ func (c *Client) Get(ctx context.Context, key string, options ...Option) (Read, 
 }
 
 func (c *Client) get(ctx context.Context, key string) (Read, error) {
-	reply, err := c.newRequest(ctx, c.term(ctx), key, &pb.Request{Op: pb.Op_OP_GET}).send()
+	return c.getWithin(ctx, c.term(ctx), key)
+}
+
+func (c *Client) getWithin(ctx context.Context, within term, key string) (Read, error) {
+	reply, err := c.newRequest(ctx, within, key, &pb.Request{Op: pb.Op_OP_GET}).send()
 	if err != nil {
 		return Read{}, err
 	}
@@ -90,7 +94,7 @@ func (c *Client) Persist(ctx context.Context, key string, options ...Option) (Re
 	})
 }
 
-// A Condition must hold for [Client.PutIf] and [Client.DeleteIf].
+// A Condition must hold for [Client.PutIf], [Client.DeleteIf] or an item of [Client.Transact].
 type Condition struct {
 	kind    pb.Condition
 	version uint64
@@ -101,7 +105,7 @@ type Condition struct {
 // Unchanged holds if nobody has written the key since the call that returned seen. It works in any bucket.
 func Unchanged(seen Seen) Condition { return Condition{seen: seen} }
 
-// Absent holds if the key has no value. It needs a linearizable bucket.
+// Absent holds if the key has no value. [Client.PutIf] takes it in any bucket.
 func Absent() Condition { return Condition{kind: pb.Condition_CONDITION_ABSENT} }
 
 // HasValue holds if the key has this value. It needs a linearizable bucket.

@@ -20,26 +20,33 @@ const (
 	pageKeys = 1000
 )
 
-// ErrValueOmitted says that a string is too long for a scan, which has listed its key without the value.
-var ErrValueOmitted = errors.New("henge: the string is too long for a scan")
+// ErrValueOmitted says that a scan or a range has listed a key without its value. Either the string is too long, or the
+// query has asked only for keys.
+var ErrValueOmitted = errors.New("henge: the item comes without its value")
 
 // An Item is a key of a scan or a range. Its Facts are those of its page.
 type Item struct {
 	Read
 	Type   string // The key's Redis type, in a typed bucket. Keys of types other than string come without a value.
 	Cursor []byte // A scan or range from this cursor repeats the page of this item.
+
+	isKeyOnly bool
 }
 
 // Exists reports whether the key holds anything, also if the item comes without a value.
-func (i Item) Exists() bool { return i.Type != "" || i.State.Exists() }
+func (i Item) Exists() bool { return i.isKeyOnly || i.Type != "" || i.State.Exists() }
 
-// ValueOmitted reports whether the key is a string of over 3 MiB, which a scan lists without its value.
-func (i Item) ValueOmitted() bool { return i.Type == "string" && len(i.Values) == 0 }
+// ValueOmitted reports whether the item lacks the key's value, because that is a string of over 3 MiB, or because the
+// query has asked only for keys.
+func (i Item) ValueOmitted() bool { return i.isKeyOnly || (i.Type == "string" && len(i.Values) == 0) }
 
-// Value is [State.Value], but fails with [ErrValueOmitted] for a string that is too long for a scan.
+// Value is [State.Value], but fails with [ErrValueOmitted] if the item lacks the key's value.
 func (i Item) Value() ([]byte, error) {
-	if i.ValueOmitted() {
-		return nil, fmt.Errorf("%w: read %q with GETRANGE through Execute", ErrValueOmitted, i.Key)
+	if i.isKeyOnly {
+		return nil, fmt.Errorf("%w: get %q, or read the range without KeysOnly", ErrValueOmitted, i.Key)
+	} else if i.ValueOmitted() {
+		return nil, fmt.Errorf("%w: the string is too long for a scan, so read %q with GETRANGE through Execute",
+			ErrValueOmitted, i.Key)
 	}
 	return i.State.Value()
 }
@@ -60,9 +67,9 @@ type ScanQuery struct {
 	Part, Parts int // A parallel scan divides the keys into Parts parts, and reads number Part, counted from 0.
 }
 
-// A RangeQuery selects keys under a hash tag.
+// A RangeQuery selects keys under a hash tag, in a versioned or typed bucket.
 type RangeQuery struct {
-	Prefix     string // The prefix must contain a whole hash tag, as "{user7}:order:" does.
+	Prefix     string // It must contain a whole hash tag, as "{user7}:order:" does, except in a together bucket.
 	Start, End string // Each bound is a whole key with the prefix, or empty. Start is included, and End is not.
 	Reverse    bool
 	Limit      int // The most keys of the whole range, or of the one page of [Client.RangePage]. 0 sets no limit.
@@ -70,6 +77,7 @@ type RangeQuery struct {
 	// OnPartial gets the facts of each page that fewer than R owners have answered, before the page's items, and also if
 	// it has none. Such a page may lack keys, and show deleted keys or older values.
 	OnPartial func(*Facts)
+	KeysOnly  bool // The items have nothing but their keys: no value, type, expiry or Seen.
 }
 
 // Scan yields the live keys of a bucket in the order of the ring. The sequence ends after an error.
@@ -131,7 +139,7 @@ func (c *Client) ScanPage(ctx context.Context, query ScanQuery, options ...Optio
 		}
 		return reply, err
 	}
-	return c.page(ctx, pageRequest{"scan", query.Prefix, cursor, wrong, call})
+	return c.page(ctx, pageRequest{"scan", query.Prefix, cursor, false, wrong, call})
 }
 
 // RangePage returns the page of a range that begins at the query's cursor. The page has at most query.Limit keys, or
@@ -146,9 +154,9 @@ func (c *Client) RangePage(ctx context.Context, query RangeQuery, options ...Opt
 	call := func(ctx context.Context, to choice, budgetUs uint64) (pageReply, error) {
 		return to.kv.Range(ctx, &pb.RangeRequest{Bucket: c.bucket, Prefix: []byte(query.Prefix), Start: []byte(query.Start),
 			End: []byte(query.End), Reverse: query.Reverse, Limit: uint32(min(query.Limit, math.MaxInt32)), Cursor: cursor,
-			Quorum: c.quorumField(), Mode: c.mode(), BudgetUs: budgetUs, AsksOthers: to.hasOthers})
+			Quorum: c.quorumField(), Mode: c.mode(), BudgetUs: budgetUs, AsksOthers: to.hasOthers, KeysOnly: query.KeysOnly})
 	}
-	page, err := c.page(ctx, pageRequest{"range", query.Prefix, cursor, wrong, call})
+	page, err := c.page(ctx, pageRequest{"range", query.Prefix, cursor, query.KeysOnly, wrong, call})
 	if page.Facts.Partial && query.OnPartial != nil {
 		query.OnPartial(page.Facts)
 	}
@@ -168,6 +176,7 @@ type pageReply interface {
 type pageRequest struct {
 	operation, prefix string
 	cursor            []byte
+	keysOnly          bool
 	wrong             error // What is wrong with the query, if anything.
 	call              func(ctx context.Context, to choice, budgetUs uint64) (pageReply, error)
 }
@@ -181,9 +190,12 @@ func (c *Client) page(ctx context.Context, request pageRequest) (Page, error) {
 	page := Page{Cursor: reply.GetCursor(), Done: reply.GetDone(), Facts: orNoFacts(sorted.GetFacts())}
 	page.Items = make([]Item, len(reply.GetEntries()))
 	for i, one := range reply.GetEntries() {
+		if request.keysOnly { // Nodes before release 0.7 send whole entries all the same.
+			one = &pb.ScanEntry{Key: one.Key}
+		}
 		state := State{string(one.Key), one.Values, one.Version}
 		read := Read{state, one.Context, page.Facts, one.ExpiresAtMs, reply.GetNowMs()}
-		page.Items[i] = Item{read, one.Type, request.cursor}
+		page.Items[i] = Item{read, one.Type, request.cursor, request.keysOnly}
 	}
 	return page, nil
 }
@@ -212,4 +224,89 @@ func (c *Client) fetchPage(ctx context.Context, request pageRequest) (reply page
 		return nil, nil
 	})
 	return reply, err
+}
+
+// RangeBounds select the keys of [Client.CountRange] and [Client.DeleteRange].
+type RangeBounds struct {
+	Prefix, Start, End string // As in a [RangeQuery].
+	Cursor             []byte // The cursor of a failed call with the same bounds, to go on where that one stopped.
+}
+
+// A RangeCount tells how far the count or the delete of a range has come. It is valid also beside an error.
+type RangeCount struct {
+	Count  int64  // The keys that this call has counted or deleted. A delete misses those of a step without an answer.
+	Cursor []byte // After a failure, the same call goes on from here. It is nil after a success.
+	// Facts are those of the last step, or of an earlier one with Facts.Partial. Such a step may have missed keys.
+	Facts *Facts
+}
+
+// CountRange counts the live keys of a range in a versioned or typed bucket. A large range takes several steps, which
+// show different instants. [Timeout] bounds each step, and the context all of them.
+func (c *Client) CountRange(ctx context.Context, bounds RangeBounds, options ...Option) (RangeCount, error) {
+	return c.With(options...).loopOverRange(ctx, "count_range", pb.Op_OP_COUNT_RANGE, bounds)
+}
+
+// DeleteRange deletes the keys of a range in the steps of [Client.CountRange], and so not atomically. A key that is
+// written meanwhile may stay or go. Once some keys are deleted, each error is [ErrOutcomeUnknown].
+func (c *Client) DeleteRange(ctx context.Context, bounds RangeBounds, options ...Option) (RangeCount, error) {
+	return c.With(options...).loopOverRange(ctx, "delete_range", pb.Op_OP_DELETE_RANGE, bounds)
+}
+
+func (c *Client) loopOverRange(ctx context.Context, operation string, op pb.Op,
+	bounds RangeBounds) (RangeCount, error) {
+	loop := rangeLoop{client: c, op: op, bounds: bounds, sum: RangeCount{Cursor: bytes.Clone(bounds.Cursor)}}
+	_, err := perform(ctx, c, operation, func() (none struct{}, _ error) { return none, loop.run(ctx) })
+	loop.sum.Facts = orNoFacts(loop.sum.Facts)
+	return loop.sum, err
+}
+
+// A rangeLoop is one call of CountRange or DeleteRange.
+type rangeLoop struct {
+	client     *Client
+	op         pb.Op
+	bounds     RangeBounds
+	sum        RangeCount
+	hasDeleted bool // True if a finished step has deleted keys, or if an attempt of it without an answer may have.
+}
+
+func (l *rangeLoop) run(ctx context.Context) error {
+	if err := cmp.Or(checkKey(l.bounds.Start, 0), checkKey(l.bounds.End, 0), checkValues(l.sum.Cursor)); err != nil {
+		return err
+	} else if isMutation(l.op) && l.client.sites != 0 {
+		return invalid("DeleteRange can't wait for other sites: give it Sites(0)")
+	}
+	for {
+		isDone, err := l.step(ctx)
+		if isDone {
+			l.sum.Cursor = nil
+			return nil
+		} else if err == nil && l.client.cluster.closing.Err() != nil {
+			// The close would break off a later step, whose keys could then not be counted.
+			err = closedError()
+		}
+		if failed, ok := err.(*Error); ok && l.hasDeleted {
+			partly := fmt.Sprintf("at least %d keys of the range are deleted, so go on from the cursor", l.sum.Count)
+			return &Error{Code: failed.Code, Message: partly + ": " + failed.Message, Unknown: true, cause: failed.cause}
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+func (l *rangeLoop) step(ctx context.Context) (isDone bool, err error) {
+	c := l.client
+	r := c.newRequest(ctx, c.term(ctx), l.bounds.Prefix, &pb.Request{Op: l.op,
+		Range: &pb.RangeBounds{Start: []byte(l.bounds.Start), End: []byte(l.bounds.End), Cursor: l.sum.Cursor}})
+	reply, err := r.send()
+	if err != nil {
+		// A node that began the step after the end of the call would delete what the program writes next.
+		c.cluster.sleep(ctx, time.Until(r.lateUntil))
+		return false, err
+	}
+	l.hasDeleted = l.hasDeleted || (r.writes() && (reply.Number > 0 || r.doubt != ""))
+	l.sum.Count, l.sum.Cursor = l.sum.Count+reply.Number, reply.Cursor
+	if !l.sum.Facts.GetPartial() {
+		l.sum.Facts = reply.Facts
+	}
+	return reply.Done, nil
 }

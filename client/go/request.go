@@ -26,35 +26,42 @@ const (
 // So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches.
 const passedOnMax = 3
 
+// A healthy node works for up to this long on one step of the count or the delete of a range.
+const rangeStepTime = 250 * time.Millisecond
+
 // A request is one message for one key, through all its attempts.
 type request struct {
 	attempts
-	client    *Client
-	route     route
-	message   *pb.Request
-	reply     *pb.Reply
-	firstSent time.Time
-	givesWay  bool // If true, this read fails at once when no owner is reachable.
-	mayRedo   bool // Reply.MayRedo of the last attempt that has failed.
-	passedOn  int  // The number of attempts with WantsMajority that a node has refused.
+	client     *Client
+	route      route
+	message    *pb.Request
+	reply      *pb.Reply
+	firstSent  time.Time
+	lateUntil  time.Time // Until then a node may still begin an unanswered attempt that could undo later writes.
+	seeksLease bool      // True for a conditional write that the writers of a key must all send to the same node.
+	givesWay   bool      // If true, this read fails at once when no owner is reachable.
+	mayRedo    bool      // Reply.MayRedo of the last attempt that has failed.
+	passedOn   int       // The number of attempts with WantsMajority that a node has refused.
 }
 
 func (c *Client) newRequest(ctx context.Context, within term, key string, m *pb.Request) *request {
 	m.Key, m.Bucket, m.Quorum, m.Mode = []byte(key), c.bucket, c.quorumField(), c.mode()
 	way := route{c.bucket, key, reads}
-	if m.Op != pb.Op_OP_GET {
+	seeksLease := m.IfUnchanged || (m.Op == pb.Op_OP_SET && m.Condition == pb.Condition_CONDITION_ABSENT &&
+		cmp.Or(c.cluster.ring.Load().bucket(c.bucket).GetKind(), "versioned") == "versioned")
+	if isMutation(m.Op) {
 		// The runtime seeds this generator, and a program can't reseed it. So no two processes draw the same operation
 		// ids.
 		m.OpIdHigh, m.OpIdLow, way.traffic = rand.Uint64(), rand.Uint64(), writes
 		if m.Holder == 0 { // A lock's request has a Holder, and never waits for other sites.
 			m.Sites = uint32(c.sites)
 		}
-		if m.IfUnchanged || m.Sites > 0 || m.Holder != 0 {
+		if seeksLease || m.Sites > 0 || m.Holder != 0 {
 			way.traffic = pinned
 		}
 	}
 	r := &request{attempts: attempts{ctx: ctx, cluster: c.cluster, term: within}, client: c, route: way, message: m}
-	r.weight = weightOf(len(m.Value) + len(m.Expected) + len(m.Context))
+	r.seeksLease, r.weight = seeksLease, weightOf(len(m.Value)+len(m.Expected)+len(m.Context)+bytesOfItems(m.Items))
 	if m.Sites > 0 {
 		r.turns = &c.cluster.siteWaits
 	} else if m.Holder == 0 { // The renewal and the release of a lock wait for no turn.
@@ -65,7 +72,8 @@ func (c *Client) newRequest(ctx context.Context, within term, key string, m *pb.
 
 func (r *request) send() (*pb.Reply, error) {
 	m := r.message
-	if err := cmp.Or(r.client.check(), checkKey(r.route.key, 1), checkValues(m.Value, m.Context, m.Expected)); err != nil {
+	wrongKey := checkKey(r.route.key, oneIf(!r.isRangeStep())) // The node decides which prefixes a bucket allows.
+	if err := cmp.Or(r.client.check(), wrongKey, checkValues(m.Value, m.Context, m.Expected)); err != nil {
 		return nil, err
 	}
 	err := r.run(r.route, func(to choice, now time.Time) (*failure, error) {
@@ -91,7 +99,19 @@ func (r *request) write() (Receipt, error) {
 		r.message.Replace && reply.Facts.GetWithoutOwner()}, nil
 }
 
-func (r *request) writes() bool { return r.message.Op != pb.Op_OP_GET }
+func isMutation(op pb.Op) bool {
+	return op != pb.Op_OP_GET && op != pb.Op_OP_GET_MANY && op != pb.Op_OP_COUNT_RANGE
+}
+
+func (r *request) writes() bool { return isMutation(r.message.Op) }
+
+func (r *request) isRangeStep() bool { return r.message.Range != nil }
+
+// answersGet reports whether the reply to a get shows the key, which may be absent.
+func answersGet(reply *pb.Reply) bool {
+	code := codes.Code(reply.Code)
+	return code == codes.OK || (code == codes.NotFound && reply.Outcome != pb.Outcome_OUTCOME_NOT_APPLIED)
+}
 
 func (r *request) ask(to choice, now time.Time) (*failure, error) {
 	m, left := r.message, r.deadline.Sub(now)
@@ -103,10 +123,12 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 	due := now.Add(wait)
 	if m.Replace {
 		due = now.Add(min(wait, r.validity(to)))
+	} else if r.isRangeStep() {
+		wait = min(timeout+rangeStepTime, left)
 	}
 	m.BudgetUs, m.AsksOthers = budgetUs(left, to.roundTrip), to.hasOthers
 	// A conditional write may ask all nodes, since it would lose its lease on the wrong side.
-	mayPassOn := r.passedOn < passedOnMax || (m.IfUnchanged && r.passedOn < to.others)
+	mayPassOn := r.passedOn < passedOnMax || (r.seeksLease && r.passedOn < to.others)
 	m.WantsMajority = mayPassOn && to.hasUntriedOwner
 	if r.firstSent.IsZero() {
 		r.firstSent = now
@@ -141,7 +163,7 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 	if !hasLeft {
 		why.cause = unsent
 	} else if r.mayUndoLaterWrites() {
-		why.validFor = time.Until(due)
+		why.validFor, r.lateUntil = time.Until(due), due
 	}
 	return why, nil
 }
@@ -184,8 +206,8 @@ func (r *request) mayUndoLaterWrites() bool {
 	if !r.writes() || m.Holder != 0 {
 		return false
 	}
-	return m.Replace || m.Op == pb.Op_OP_TOUCH || m.Op == pb.Op_OP_PERSIST ||
-		r.cluster.ring.Load().bucket(m.Bucket).GetConflict() != "siblings"
+	return m.Replace || m.Op == pb.Op_OP_TOUCH || m.Op == pb.Op_OP_PERSIST || m.Op == pb.Op_OP_SET ||
+		m.Op == pb.Op_OP_DELETE_RANGE || r.cluster.ring.Load().bucket(m.Bucket).GetConflict() != "siblings"
 }
 
 // judge stores a successful reply. For any other reply it returns a failure, which ends only the attempt, or an error,
@@ -193,7 +215,7 @@ func (r *request) mayUndoLaterWrites() bool {
 func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, error) {
 	m, code, facts := r.message, codes.Code(reply.Code), reply.Facts
 	isNotApplied := reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED
-	isGood := code == codes.OK || (code == codes.NotFound && !r.writes() && !isNotApplied)
+	isGood := code == codes.OK || (m.Op == pb.Op_OP_GET && answersGet(reply))
 	bySequencer := r.writes() && facts.GetNeeded() > 0 && (facts.GetLinearizable() || facts.GetTyped())
 	r.cluster.note(to.link, func(h *health, now time.Time) {
 		took := now.Sub(sent)
@@ -204,7 +226,7 @@ func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, e
 		if isGood || bySequencer {
 			h.noteServed(now)
 		}
-		if isGood && r.route.traffic != pinned {
+		if isGood && r.route.traffic != pinned && !r.isRangeStep() { // A step takes as long as its range is large.
 			h.latencies[r.route.traffic].note(took, now)
 		}
 	})
@@ -212,10 +234,13 @@ func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, e
 	case isGood:
 		r.reply = reply
 		return nil, nil
+	case r.isRangeStep():
+		// A step consists of many writes, so no answer to one attempt says what another has done.
 	case bySequencer || (code == codes.Aborted && isNotApplied):
 		// Two answers also hold for all earlier attempts, and so end the call: an answer of the sequencer (the node
 		// that orders the key's writes), and the answer that the key has changed.
-		err := &Error{Code: code, Message: reply.Message, Unknown: !isNotApplied, Version: reply.Version}
+		err := &Error{Code: code, Message: reply.Message, Unknown: !isNotApplied, Version: reply.Version,
+			failedItem: int(reply.FailedItem)}
 		if len(reply.Values) > 0 {
 			err.Value = reply.Values[0]
 		}
@@ -229,7 +254,7 @@ func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, e
 func (r *request) failureOf(to choice, reply *pb.Reply) *failure {
 	m := r.message
 	why := &failure{cause: failed, code: codes.Code(reply.Code), message: reply.Message,
-		retryAfter: time.Duration(reply.RetryAfterMs) * time.Millisecond}
+		retryAfter: time.Duration(reply.RetryAfterMs) * time.Millisecond, failedItem: int(reply.FailedItem)}
 	// If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
 	// unknown outcome only because an earlier attempt may have been applied.
 	isRefused := reply.Facts.GetNeeded() == 0

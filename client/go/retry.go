@@ -48,6 +48,7 @@ type failure struct {
 	code       codes.Code
 	message    string
 	retryAfter time.Duration
+	failedItem int // As in Error.
 	// For this long the node may still begin the write, which could then overwrite later writes.
 	validFor time.Duration
 	// Of a dial that the node has denied: when the credentials for it were read.
@@ -233,7 +234,7 @@ func (a *attempts) giveUp(why *failure) error {
 	if err := a.cluster.interruption(a.ctx); err != nil {
 		return a.conclude(err)
 	}
-	err := &Error{Code: why.code, Message: why.message}
+	err := &Error{Code: why.code, Message: why.message, failedItem: why.failedItem}
 	if (why.cause == silent || why.endsCall) && a.answer != "" && a.answer != a.doubt {
 		err.Message += "; before that: " + a.answer
 	}

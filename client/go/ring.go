@@ -54,14 +54,20 @@ func (r *ring) owners(bucketName, key string) []string {
 	return nil
 }
 
-func slotOf(key string) uint32 {
+// tagOf returns the key's hash tag, or the whole key if it has none.
+func tagOf(key string) string {
 	_, rest, _ := strings.Cut(key, "{")
 	if tag, _, closed := strings.Cut(rest, "}"); closed && tag != "" {
-		key = tag
+		return tag
 	}
+	return key
+}
+
+func slotOf(key string) uint32 {
+	tag := tagOf(key)
 	var crc uint16
-	for i := range len(key) {
-		crc ^= uint16(key[i]) << 8
+	for i := range len(tag) {
+		crc ^= uint16(tag[i]) << 8
 		for range 8 {
 			crc = crc<<1 ^ crc>>15*crcPolynomial
 		}

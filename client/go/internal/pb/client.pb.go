@@ -36,6 +36,11 @@
 //   Read the key, and send the new value with the context of the reply and `if_unchanged`. After code 10 (ABORTED) with
 //   OUTCOME_NOT_APPLIED, start again.
 //
+// How to write a key only if it has no value
+//
+//   Send Set with CONDITION_ABSENT, in any kind of bucket. A versioned one needs cluster version 0.7, and treats it as
+//   a Put with `if_unchanged`.
+//
 // Linearizable buckets
 //
 //   A key has one value with a version. Write it with Set, DeleteIf and Increment. A Put or a Delete with a context is
@@ -45,6 +50,7 @@
 //
 //   A key has one of the types of Redis. Execute runs Redis commands on it. The calls for one key, except those for
 //   locks, work on strings. A Put or a Delete compares its context only with `keeps_unseen` or `if_unchanged`.
+//   Transact changes several keys at once, and GetMany reads several at one instant.
 //
 // How to hold a lock, or win an election
 //
@@ -110,6 +116,19 @@ const (
 	Op_OP_COMMAND Op = 12
 	// The same for commands that only read.
 	Op_OP_QUERY Op = 13
+	// Applies all `items` or none: at most 100, each key once, with at most 4 MiB of keys, values and contexts. If the
+	// condition of an item doesn't hold, the code is 10 (ABORTED). Reply.failed_item names the item of any refusal.
+	Op_OP_TRANSACT Op = 14
+	// Reads the keys of up to 1,000 `items` at one instant. With code 9 (FAILED_PRECONDITION) the node can't, for example
+	// because their values exceed 16 MiB: get the keys one by one then.
+	Op_OP_GET_MANY Op = 15
+	// Counts the live keys of the range whose prefix is `key`, in a versioned or typed bucket. The node goes on for a
+	// quarter of a second at most, and tells how far it has come in Reply.number, cursor and done. Call again with that
+	// cursor until `done`.
+	Op_OP_COUNT_RANGE Op = 16
+	// As OP_COUNT_RANGE, and deletes those keys, though not at one instant. A node that began it late would delete later
+	// writes, so give it a `valid_until_us`. After an error, the same request goes on from the same place.
+	Op_OP_DELETE_RANGE Op = 17
 )
 
 // Enum value maps for Op.
@@ -129,22 +148,30 @@ var (
 		11: "OP_UNLOCK",
 		12: "OP_COMMAND",
 		13: "OP_QUERY",
+		14: "OP_TRANSACT",
+		15: "OP_GET_MANY",
+		16: "OP_COUNT_RANGE",
+		17: "OP_DELETE_RANGE",
 	}
 	Op_value = map[string]int32{
-		"OP_UNSPECIFIED": 0,
-		"OP_GET":         1,
-		"OP_PUT":         2,
-		"OP_DELETE":      3,
-		"OP_TOUCH":       4,
-		"OP_PERSIST":     5,
-		"OP_SET":         6,
-		"OP_DELETE_IF":   7,
-		"OP_INCREMENT":   8,
-		"OP_LOCK":        9,
-		"OP_RENEW":       10,
-		"OP_UNLOCK":      11,
-		"OP_COMMAND":     12,
-		"OP_QUERY":       13,
+		"OP_UNSPECIFIED":  0,
+		"OP_GET":          1,
+		"OP_PUT":          2,
+		"OP_DELETE":       3,
+		"OP_TOUCH":        4,
+		"OP_PERSIST":      5,
+		"OP_SET":          6,
+		"OP_DELETE_IF":    7,
+		"OP_INCREMENT":    8,
+		"OP_LOCK":         9,
+		"OP_RENEW":        10,
+		"OP_UNLOCK":       11,
+		"OP_COMMAND":      12,
+		"OP_QUERY":        13,
+		"OP_TRANSACT":     14,
+		"OP_GET_MANY":     15,
+		"OP_COUNT_RANGE":  16,
+		"OP_DELETE_RANGE": 17,
 	}
 )
 
@@ -328,6 +355,58 @@ func (Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{3}
 }
 
+type Item_Kind int32
+
+const (
+	Item_KIND_CHECK     Item_Kind = 0 // changes nothing: only its condition counts. OP_GET_MANY takes no other kind
+	Item_KIND_PUT       Item_Kind = 1 // replaces what the key holds, and its expiry
+	Item_KIND_DELETE    Item_Kind = 2 // deletes the key, if it is there
+	Item_KIND_INCREMENT Item_Kind = 3 // as OP_INCREMENT: only a key without a value gets the TTL
+)
+
+// Enum value maps for Item_Kind.
+var (
+	Item_Kind_name = map[int32]string{
+		0: "KIND_CHECK",
+		1: "KIND_PUT",
+		2: "KIND_DELETE",
+		3: "KIND_INCREMENT",
+	}
+	Item_Kind_value = map[string]int32{
+		"KIND_CHECK":     0,
+		"KIND_PUT":       1,
+		"KIND_DELETE":    2,
+		"KIND_INCREMENT": 3,
+	}
+)
+
+func (x Item_Kind) Enum() *Item_Kind {
+	p := new(Item_Kind)
+	*p = x
+	return p
+}
+
+func (x Item_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Item_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_henge_gosdk_client_proto_enumTypes[4].Descriptor()
+}
+
+func (Item_Kind) Type() protoreflect.EnumType {
+	return &file_henge_gosdk_client_proto_enumTypes[4]
+}
+
+func (x Item_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Item_Kind.Descriptor instead.
+func (Item_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{0, 0}
+}
+
 type CommandValue_Kind int32
 
 const (
@@ -379,11 +458,11 @@ func (x CommandValue_Kind) String() string {
 }
 
 func (CommandValue_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_gosdk_client_proto_enumTypes[4].Descriptor()
+	return file_henge_gosdk_client_proto_enumTypes[5].Descriptor()
 }
 
 func (CommandValue_Kind) Type() protoreflect.EnumType {
-	return &file_henge_gosdk_client_proto_enumTypes[4]
+	return &file_henge_gosdk_client_proto_enumTypes[5]
 }
 
 func (x CommandValue_Kind) Number() protoreflect.EnumNumber {
@@ -392,7 +471,163 @@ func (x CommandValue_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CommandValue_Kind.Descriptor instead.
 func (CommandValue_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{17, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{19, 0}
+}
+
+// One key of a transaction, or of a read of several keys.
+type Item struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Kind     Item_Kind              `protobuf:"varint,1,opt,name=kind,proto3,enum=henge.gosdk.Item_Kind" json:"kind,omitempty"` // what the item does
+	Key      []byte                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`                               // 1 to 4,096 bytes
+	Value    []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`                           // of a put: at most 1 MiB; may be empty
+	Delta    int64                  `protobuf:"zigzag64,4,opt,name=delta,proto3" json:"delta,omitempty"`                        // of an increment; may be negative
+	TtlMs    *uint64                `protobuf:"varint,5,opt,name=ttl_ms,json=ttlMs,proto3,oneof" json:"ttl_ms,omitempty"`       // of a put or an increment, as in Request
+	IfAbsent bool                   `protobuf:"varint,6,opt,name=if_absent,json=ifAbsent,proto3" json:"if_absent,omitempty"`    // the condition that the key has no value, of any type
+	// The condition that nobody has written the key since the reply that had this context. That may be the reply to a get
+	// that found no value. An empty context is refused.
+	IfUnchanged   []byte `protobuf:"bytes,7,opt,name=if_unchanged,json=ifUnchanged,proto3,oneof" json:"if_unchanged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Item) Reset() {
+	*x = Item{}
+	mi := &file_henge_gosdk_client_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Item) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Item) ProtoMessage() {}
+
+func (x *Item) ProtoReflect() protoreflect.Message {
+	mi := &file_henge_gosdk_client_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Item.ProtoReflect.Descriptor instead.
+func (*Item) Descriptor() ([]byte, []int) {
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *Item) GetKind() Item_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Item_KIND_CHECK
+}
+
+func (x *Item) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *Item) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *Item) GetDelta() int64 {
+	if x != nil {
+		return x.Delta
+	}
+	return 0
+}
+
+func (x *Item) GetTtlMs() uint64 {
+	if x != nil && x.TtlMs != nil {
+		return *x.TtlMs
+	}
+	return 0
+}
+
+func (x *Item) GetIfAbsent() bool {
+	if x != nil {
+		return x.IfAbsent
+	}
+	return false
+}
+
+func (x *Item) GetIfUnchanged() []byte {
+	if x != nil {
+		return x.IfUnchanged
+	}
+	return nil
+}
+
+// The bounds of OP_COUNT_RANGE and OP_DELETE_RANGE.
+type RangeBounds struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Start         []byte                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`   // as in RangeRequest
+	End           []byte                 `protobuf:"bytes,2,opt,name=end,proto3" json:"end,omitempty"`       // as in RangeRequest
+	Cursor        []byte                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // from the reply before; empty = from the first key
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RangeBounds) Reset() {
+	*x = RangeBounds{}
+	mi := &file_henge_gosdk_client_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RangeBounds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RangeBounds) ProtoMessage() {}
+
+func (x *RangeBounds) ProtoReflect() protoreflect.Message {
+	mi := &file_henge_gosdk_client_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RangeBounds.ProtoReflect.Descriptor instead.
+func (*RangeBounds) Descriptor() ([]byte, []int) {
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RangeBounds) GetStart() []byte {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *RangeBounds) GetEnd() []byte {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *RangeBounds) GetCursor() []byte {
+	if x != nil {
+		return x.Cursor
+	}
+	return nil
 }
 
 type Request struct {
@@ -403,7 +638,7 @@ type Request struct {
 	Op Op `protobuf:"varint,2,opt,name=op,proto3,enum=henge.gosdk.Op" json:"op,omitempty"`
 	// Empty = "default".
 	Bucket string `protobuf:"bytes,3,opt,name=bucket,proto3" json:"bucket,omitempty"`
-	// 1 to 4,096 bytes.
+	// 1 to 4,096 bytes. With `items`, the node takes the key of the first one.
 	Key []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
 	// Of a put: at most 1 MiB; may be empty.
 	Value []byte `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
@@ -463,6 +698,10 @@ type Request struct {
 	// Of a mutation in a shared bucket: the reply waits until so many other sites have it, or until the budget ends. The
 	// code is 0 in both cases; Facts.sites tells which one it was.
 	Sites uint32 `protobuf:"varint,26,opt,name=sites,proto3" json:"sites,omitempty"`
+	// Of OP_TRANSACT and OP_GET_MANY: at least one.
+	Items []*Item `protobuf:"bytes,34,rep,name=items,proto3" json:"items,omitempty"`
+	// Of OP_COUNT_RANGE and OP_DELETE_RANGE. Absent = all keys with the prefix.
+	Range *RangeBounds `protobuf:"bytes,35,opt,name=range,proto3" json:"range,omitempty"`
 	// The rest is for linearizable buckets; Op says which operation takes which field.
 	Condition Condition `protobuf:"varint,19,opt,name=condition,proto3,enum=henge.gosdk.Condition" json:"condition,omitempty"`
 	// From an earlier Reply.version.
@@ -485,7 +724,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[0]
+	mi := &file_henge_gosdk_client_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -497,7 +736,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[0]
+	mi := &file_henge_gosdk_client_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -510,7 +749,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Request) GetId() uint64 {
@@ -688,6 +927,20 @@ func (x *Request) GetSites() uint32 {
 	return 0
 }
 
+func (x *Request) GetItems() []*Item {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *Request) GetRange() *RangeBounds {
+	if x != nil {
+		return x.Range
+	}
+	return nil
+}
+
 func (x *Request) GetCondition() Condition {
 	if x != nil {
 		return x.Condition
@@ -768,18 +1021,22 @@ type Facts struct {
 	// Of a mutation with Request.sites: other sites that have it on disk.
 	Sites uint32 `protobuf:"varint,13,opt,name=sites,proto3" json:"sites,omitempty"`
 	// Of a sloppy read, touch or replacing write: fewer than R owners were in reach. It has missed the values that only
-	// the others hold, and these appear once those owners are back.
+	// the others hold, and these appear once those owners are back. Of a range or of `items` in a typed bucket: an
+	// owner has served it without a majority.
 	Partial bool `protobuf:"varint,14,opt,name=partial,proto3" json:"partial,omitempty"`
 	// Of a put or a delete with `if_unchanged`: the node had the key's lease from a majority of the owners. Otherwise
 	// another such write may have been applied elsewhere, and the two become siblings.
-	Leased        bool `protobuf:"varint,15,opt,name=leased,proto3" json:"leased,omitempty"`
+	Leased bool `protobuf:"varint,15,opt,name=leased,proto3" json:"leased,omitempty"`
+	// Of a page or of OP_GET_MANY in a typed bucket: it shows one instant, with whole transactions, and with each write
+	// that was acknowledged before it began.
+	Snapshot      bool `protobuf:"varint,16,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[1]
+	mi := &file_henge_gosdk_client_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +1048,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[1]
+	mi := &file_henge_gosdk_client_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +1061,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{1}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Facts) GetStateVersion() uint64 {
@@ -912,6 +1169,13 @@ func (x *Facts) GetLeased() bool {
 	return false
 }
 
+func (x *Facts) GetSnapshot() bool {
+	if x != nil {
+		return x.Snapshot
+	}
+	return false
+}
+
 type Reply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Request.id.
@@ -949,7 +1213,7 @@ type Reply struct {
 	// In a linearizable bucket: of the value that was read or written, or of the delete. Each write to a key has a
 	// greater one than all before it. Touches and renewals keep it. 0 = the key has no value.
 	Version uint64 `protobuf:"varint,14,opt,name=version,proto3" json:"version,omitempty"`
-	// Of an increment: the new value.
+	// Of an increment: the new value. Of OP_COUNT_RANGE and OP_DELETE_RANGE: this call's number of keys.
 	Number int64 `protobuf:"zigzag64,15,opt,name=number,proto3" json:"number,omitempty"`
 	// Of a retry with `if_unchanged`, with code 10 (ABORTED) and OUTCOME_UNKNOWN: no other write has built on an earlier
 	// attempt, but a node that is out of reach may hold its version. The client may read the key with this op id, and
@@ -958,14 +1222,23 @@ type Reply struct {
 	// Of a single call: the node's running clock, as in ServerFrame.
 	TimeUs uint64 `protobuf:"varint,17,opt,name=time_us,json=timeUs,proto3" json:"time_us,omitempty"`
 	// Of a single call: a random number for that clock, drawn at each start of the node.
-	ClockId       uint64 `protobuf:"fixed64,18,opt,name=clock_id,json=clockId,proto3" json:"clock_id,omitempty"`
+	ClockId uint64 `protobuf:"fixed64,18,opt,name=clock_id,json=clockId,proto3" json:"clock_id,omitempty"`
+	// With code 0, one for each of Request.items, in their order. Of OP_GET_MANY: the reply to a get of that key, with
+	// its own code. Of OP_TRANSACT: the key's `context` after the transaction, and the `number` of an increment.
+	Results []*Reply `protobuf:"bytes,19,rep,name=results,proto3" json:"results,omitempty"`
+	// Of a refused transaction: the item that has caused the refusal, counted from 1. 0 = no single item has.
+	FailedItem uint32 `protobuf:"varint,20,opt,name=failed_item,json=failedItem,proto3" json:"failed_item,omitempty"`
+	// Of OP_COUNT_RANGE and OP_DELETE_RANGE, with code 0: where the next call goes on. It may be empty.
+	Cursor []byte `protobuf:"bytes,21,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// Of the same: no key follows.
+	Done          bool `protobuf:"varint,22,opt,name=done,proto3" json:"done,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[2]
+	mi := &file_henge_gosdk_client_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +1250,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[2]
+	mi := &file_henge_gosdk_client_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +1263,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{2}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -1119,6 +1392,34 @@ func (x *Reply) GetClockId() uint64 {
 	return 0
 }
 
+func (x *Reply) GetResults() []*Reply {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *Reply) GetFailedItem() uint32 {
+	if x != nil {
+		return x.FailedItem
+	}
+	return 0
+}
+
+func (x *Reply) GetCursor() []byte {
+	if x != nil {
+		return x.Cursor
+	}
+	return nil
+}
+
+func (x *Reply) GetDone() bool {
+	if x != nil {
+		return x.Done
+	}
+	return false
+}
+
 // The requests that a client sends at once.
 type ClientFrame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1130,7 +1431,7 @@ type ClientFrame struct {
 
 func (x *ClientFrame) Reset() {
 	*x = ClientFrame{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[3]
+	mi := &file_henge_gosdk_client_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1443,7 @@ func (x *ClientFrame) String() string {
 func (*ClientFrame) ProtoMessage() {}
 
 func (x *ClientFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[3]
+	mi := &file_henge_gosdk_client_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1456,7 @@ func (x *ClientFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientFrame.ProtoReflect.Descriptor instead.
 func (*ClientFrame) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{3}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ClientFrame) GetRequests() []*Request {
@@ -1180,7 +1481,7 @@ type ServerFrame struct {
 
 func (x *ServerFrame) Reset() {
 	*x = ServerFrame{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[4]
+	mi := &file_henge_gosdk_client_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1493,7 @@ func (x *ServerFrame) String() string {
 func (*ServerFrame) ProtoMessage() {}
 
 func (x *ServerFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[4]
+	mi := &file_henge_gosdk_client_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1506,7 @@ func (x *ServerFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerFrame.ProtoReflect.Descriptor instead.
 func (*ServerFrame) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{4}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ServerFrame) GetReplies() []*Reply {
@@ -1263,7 +1564,7 @@ type ScanPageRequest struct {
 
 func (x *ScanPageRequest) Reset() {
 	*x = ScanPageRequest{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[5]
+	mi := &file_henge_gosdk_client_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1576,7 @@ func (x *ScanPageRequest) String() string {
 func (*ScanPageRequest) ProtoMessage() {}
 
 func (x *ScanPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[5]
+	mi := &file_henge_gosdk_client_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1589,7 @@ func (x *ScanPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanPageRequest.ProtoReflect.Descriptor instead.
 func (*ScanPageRequest) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{5}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ScanPageRequest) GetBucket() string {
@@ -1393,7 +1694,7 @@ type HashField struct {
 
 func (x *HashField) Reset() {
 	*x = HashField{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[6]
+	mi := &file_henge_gosdk_client_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1706,7 @@ func (x *HashField) String() string {
 func (*HashField) ProtoMessage() {}
 
 func (x *HashField) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[6]
+	mi := &file_henge_gosdk_client_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1719,7 @@ func (x *HashField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashField.ProtoReflect.Descriptor instead.
 func (*HashField) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{6}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *HashField) GetName() []byte {
@@ -1461,7 +1762,7 @@ type ScanEntry struct {
 
 func (x *ScanEntry) Reset() {
 	*x = ScanEntry{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[7]
+	mi := &file_henge_gosdk_client_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1774,7 @@ func (x *ScanEntry) String() string {
 func (*ScanEntry) ProtoMessage() {}
 
 func (x *ScanEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[7]
+	mi := &file_henge_gosdk_client_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1787,7 @@ func (x *ScanEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanEntry.ProtoReflect.Descriptor instead.
 func (*ScanEntry) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{7}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ScanEntry) GetKey() []byte {
@@ -1568,7 +1869,7 @@ type ScanPageReply struct {
 
 func (x *ScanPageReply) Reset() {
 	*x = ScanPageReply{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[8]
+	mi := &file_henge_gosdk_client_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1881,7 @@ func (x *ScanPageReply) String() string {
 func (*ScanPageReply) ProtoMessage() {}
 
 func (x *ScanPageReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[8]
+	mi := &file_henge_gosdk_client_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1894,7 @@ func (x *ScanPageReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanPageReply.ProtoReflect.Descriptor instead.
 func (*ScanPageReply) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{8}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ScanPageReply) GetCode() uint32 {
@@ -1657,6 +1958,7 @@ type RangeRequest struct {
 	// Empty = "default".
 	Bucket string `protobuf:"bytes,1,opt,name=bucket,proto3" json:"bucket,omitempty"`
 	// Only keys that begin with it. It must contain a whole hash tag, as "{user7}:order:" and "order:{user7}" do.
+	// In a together bucket any prefix will do that isn't empty.
 	Prefix []byte `protobuf:"bytes,2,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	// The lower bound, which is included: a key that begins with `prefix`. Empty = none. Keys compare as unsigned bytes.
 	Start []byte `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
@@ -1677,14 +1979,16 @@ type RangeRequest struct {
 	// As in Request.
 	BudgetUs uint64 `protobuf:"varint,11,opt,name=budget_us,json=budgetUs,proto3" json:"budget_us,omitempty"`
 	// As in Request.
-	AsksOthers    bool `protobuf:"varint,12,opt,name=asks_others,json=asksOthers,proto3" json:"asks_others,omitempty"`
+	AsksOthers bool `protobuf:"varint,12,opt,name=asks_others,json=asksOthers,proto3" json:"asks_others,omitempty"`
+	// The entries have nothing but their keys. Nodes before release 0.7 ignore it.
+	KeysOnly      bool `protobuf:"varint,13,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RangeRequest) Reset() {
 	*x = RangeRequest{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[9]
+	mi := &file_henge_gosdk_client_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1696,7 +2000,7 @@ func (x *RangeRequest) String() string {
 func (*RangeRequest) ProtoMessage() {}
 
 func (x *RangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[9]
+	mi := &file_henge_gosdk_client_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1709,7 +2013,7 @@ func (x *RangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeRequest.ProtoReflect.Descriptor instead.
 func (*RangeRequest) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{9}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RangeRequest) GetBucket() string {
@@ -1796,13 +2100,20 @@ func (x *RangeRequest) GetAsksOthers() bool {
 	return false
 }
 
+func (x *RangeRequest) GetKeysOnly() bool {
+	if x != nil {
+		return x.KeysOnly
+	}
+	return false
+}
+
 type RangeReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// google.rpc.Code.
 	Code uint32 `protobuf:"varint,1,opt,name=code,proto3" json:"code,omitempty"`
 	// For people. Empty if `code` is 0.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// Sorted by key, with their values, contexts and expiries.
+	// Sorted by key, with their values, contexts and expiries. In a typed bucket they have types, as those of a scan do.
 	Entries []*ScanEntry `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`
 	// Where the next page begins. The cursor of the last page leads to the keys that are added behind it later.
 	Cursor []byte `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -1818,7 +2129,7 @@ type RangeReply struct {
 
 func (x *RangeReply) Reset() {
 	*x = RangeReply{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[10]
+	mi := &file_henge_gosdk_client_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1830,7 +2141,7 @@ func (x *RangeReply) String() string {
 func (*RangeReply) ProtoMessage() {}
 
 func (x *RangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[10]
+	mi := &file_henge_gosdk_client_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1843,7 +2154,7 @@ func (x *RangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeReply.ProtoReflect.Descriptor instead.
 func (*RangeReply) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{10}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RangeReply) GetCode() uint32 {
@@ -1909,7 +2220,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[11]
+	mi := &file_henge_gosdk_client_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +2232,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[11]
+	mi := &file_henge_gosdk_client_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +2245,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{11}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WatchRequest) GetBucket() string {
@@ -1972,7 +2283,7 @@ type WatchChange struct {
 
 func (x *WatchChange) Reset() {
 	*x = WatchChange{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[12]
+	mi := &file_henge_gosdk_client_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1984,7 +2295,7 @@ func (x *WatchChange) String() string {
 func (*WatchChange) ProtoMessage() {}
 
 func (x *WatchChange) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[12]
+	mi := &file_henge_gosdk_client_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1997,7 +2308,7 @@ func (x *WatchChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChange.ProtoReflect.Descriptor instead.
 func (*WatchChange) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{12}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WatchChange) GetKey() []byte {
@@ -2035,7 +2346,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[13]
+	mi := &file_henge_gosdk_client_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2358,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[13]
+	mi := &file_henge_gosdk_client_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2371,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{13}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WatchReply) GetBeginsSnapshot() bool {
@@ -2096,7 +2407,7 @@ type WatchOrders struct {
 
 func (x *WatchOrders) Reset() {
 	*x = WatchOrders{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[14]
+	mi := &file_henge_gosdk_client_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +2419,7 @@ func (x *WatchOrders) String() string {
 func (*WatchOrders) ProtoMessage() {}
 
 func (x *WatchOrders) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[14]
+	mi := &file_henge_gosdk_client_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2432,7 @@ func (x *WatchOrders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchOrders.ProtoReflect.Descriptor instead.
 func (*WatchOrders) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{14}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WatchOrders) GetOpen() []*WatchOrders_Open {
@@ -2155,7 +2466,7 @@ type WatchFrame struct {
 
 func (x *WatchFrame) Reset() {
 	*x = WatchFrame{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[15]
+	mi := &file_henge_gosdk_client_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2478,7 @@ func (x *WatchFrame) String() string {
 func (*WatchFrame) ProtoMessage() {}
 
 func (x *WatchFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[15]
+	mi := &file_henge_gosdk_client_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2491,7 @@ func (x *WatchFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFrame.ProtoReflect.Descriptor instead.
 func (*WatchFrame) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{15}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WatchFrame) GetItems() []*WatchFrame_Item {
@@ -2218,7 +2529,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[16]
+	mi := &file_henge_gosdk_client_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2541,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[16]
+	mi := &file_henge_gosdk_client_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2554,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExecuteRequest) GetBucket() string {
@@ -2322,7 +2633,7 @@ type CommandValue struct {
 
 func (x *CommandValue) Reset() {
 	*x = CommandValue{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[17]
+	mi := &file_henge_gosdk_client_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +2645,7 @@ func (x *CommandValue) String() string {
 func (*CommandValue) ProtoMessage() {}
 
 func (x *CommandValue) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[17]
+	mi := &file_henge_gosdk_client_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2658,7 @@ func (x *CommandValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandValue.ProtoReflect.Descriptor instead.
 func (*CommandValue) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{17}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CommandValue) GetKind() CommandValue_Kind {
@@ -2400,7 +2711,7 @@ type ExecuteReply struct {
 
 func (x *ExecuteReply) Reset() {
 	*x = ExecuteReply{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[18]
+	mi := &file_henge_gosdk_client_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2723,7 @@ func (x *ExecuteReply) String() string {
 func (*ExecuteReply) ProtoMessage() {}
 
 func (x *ExecuteReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[18]
+	mi := &file_henge_gosdk_client_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2736,7 @@ func (x *ExecuteReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteReply.ProtoReflect.Descriptor instead.
 func (*ExecuteReply) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{18}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExecuteReply) GetCode() uint32 {
@@ -2480,7 +2791,7 @@ type WatchOrders_Open struct {
 
 func (x *WatchOrders_Open) Reset() {
 	*x = WatchOrders_Open{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[19]
+	mi := &file_henge_gosdk_client_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2803,7 @@ func (x *WatchOrders_Open) String() string {
 func (*WatchOrders_Open) ProtoMessage() {}
 
 func (x *WatchOrders_Open) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[19]
+	mi := &file_henge_gosdk_client_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2816,7 @@ func (x *WatchOrders_Open) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchOrders_Open.ProtoReflect.Descriptor instead.
 func (*WatchOrders_Open) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{14, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *WatchOrders_Open) GetId() uint64 {
@@ -2534,7 +2845,7 @@ type WatchFrame_Item struct {
 
 func (x *WatchFrame_Item) Reset() {
 	*x = WatchFrame_Item{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[20]
+	mi := &file_henge_gosdk_client_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2857,7 @@ func (x *WatchFrame_Item) String() string {
 func (*WatchFrame_Item) ProtoMessage() {}
 
 func (x *WatchFrame_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[20]
+	mi := &file_henge_gosdk_client_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2870,7 @@ func (x *WatchFrame_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFrame_Item.ProtoReflect.Descriptor instead.
 func (*WatchFrame_Item) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{15, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *WatchFrame_Item) GetId() uint64 {
@@ -2599,7 +2910,7 @@ type ExecuteRequest_Command struct {
 
 func (x *ExecuteRequest_Command) Reset() {
 	*x = ExecuteRequest_Command{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[21]
+	mi := &file_henge_gosdk_client_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2922,7 @@ func (x *ExecuteRequest_Command) String() string {
 func (*ExecuteRequest_Command) ProtoMessage() {}
 
 func (x *ExecuteRequest_Command) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[21]
+	mi := &file_henge_gosdk_client_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2935,7 @@ func (x *ExecuteRequest_Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest_Command.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest_Command) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{18, 0}
 }
 
 func (x *ExecuteRequest_Command) GetWords() [][]byte {
@@ -2644,7 +2955,7 @@ type ExecuteRequest_Watched struct {
 
 func (x *ExecuteRequest_Watched) Reset() {
 	*x = ExecuteRequest_Watched{}
-	mi := &file_henge_gosdk_client_proto_msgTypes[22]
+	mi := &file_henge_gosdk_client_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +2967,7 @@ func (x *ExecuteRequest_Watched) String() string {
 func (*ExecuteRequest_Watched) ProtoMessage() {}
 
 func (x *ExecuteRequest_Watched) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_gosdk_client_proto_msgTypes[22]
+	mi := &file_henge_gosdk_client_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +2980,7 @@ func (x *ExecuteRequest_Watched) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest_Watched.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest_Watched) Descriptor() ([]byte, []int) {
-	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16, 1}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{18, 1}
 }
 
 func (x *ExecuteRequest_Watched) GetKey() []byte {
@@ -2690,7 +3001,27 @@ var File_henge_gosdk_client_proto protoreflect.FileDescriptor
 
 const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\n" +
-	"\x18henge/gosdk/client.proto\x12\vhenge.gosdk\"\xe0\a\n" +
+	"\x18henge/gosdk/client.proto\x12\vhenge.gosdk\"\xb8\x02\n" +
+	"\x04Item\x12*\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x16.henge.gosdk.Item.KindR\x04kind\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\fR\x03key\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\x12\x14\n" +
+	"\x05delta\x18\x04 \x01(\x12R\x05delta\x12\x1a\n" +
+	"\x06ttl_ms\x18\x05 \x01(\x04H\x00R\x05ttlMs\x88\x01\x01\x12\x1b\n" +
+	"\tif_absent\x18\x06 \x01(\bR\bifAbsent\x12&\n" +
+	"\fif_unchanged\x18\a \x01(\fH\x01R\vifUnchanged\x88\x01\x01\"I\n" +
+	"\x04Kind\x12\x0e\n" +
+	"\n" +
+	"KIND_CHECK\x10\x00\x12\f\n" +
+	"\bKIND_PUT\x10\x01\x12\x0f\n" +
+	"\vKIND_DELETE\x10\x02\x12\x12\n" +
+	"\x0eKIND_INCREMENT\x10\x03B\t\n" +
+	"\a_ttl_msB\x0f\n" +
+	"\r_if_unchanged\"M\n" +
+	"\vRangeBounds\x12\x14\n" +
+	"\x05start\x18\x01 \x01(\fR\x05start\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\fR\x03end\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\fR\x06cursor\"\xb9\b\n" +
 	"\aRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1f\n" +
 	"\x02op\x18\x02 \x01(\x0e2\x0f.henge.gosdk.OpR\x02op\x12\x16\n" +
@@ -2719,7 +3050,9 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\x0ewants_majority\x18  \x01(\bR\rwantsMajority\x12$\n" +
 	"\x0evalid_until_us\x18\x12 \x01(\x04R\fvalidUntilUs\x12\x19\n" +
 	"\bclock_id\x18! \x01(\x06R\aclockId\x12\x14\n" +
-	"\x05sites\x18\x1a \x01(\rR\x05sites\x124\n" +
+	"\x05sites\x18\x1a \x01(\rR\x05sites\x12'\n" +
+	"\x05items\x18\" \x03(\v2\x11.henge.gosdk.ItemR\x05items\x12.\n" +
+	"\x05range\x18# \x01(\v2\x18.henge.gosdk.RangeBoundsR\x05range\x124\n" +
 	"\tcondition\x18\x13 \x01(\x0e2\x16.henge.gosdk.ConditionR\tcondition\x12\x18\n" +
 	"\aversion\x18\x14 \x01(\x04R\aversion\x12\x1a\n" +
 	"\bexpected\x18\x15 \x01(\fR\bexpected\x12\x14\n" +
@@ -2729,7 +3062,7 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\fretry_age_us\x18\x19 \x01(\x04R\n" +
 	"retryAgeUsB\t\n" +
 	"\a_ttl_msB\t\n" +
-	"\a_quorumJ\x04\b\x0e\x10\x0f\"\xc4\x03\n" +
+	"\a_quorumJ\x04\b\x0e\x10\x0f\"\xe0\x03\n" +
 	"\x05Facts\x12#\n" +
 	"\rstate_version\x18\x01 \x01(\x04R\fstateVersion\x12\x16\n" +
 	"\x06needed\x18\x02 \x01(\rR\x06needed\x12\x1a\n" +
@@ -2746,7 +3079,8 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\x05typed\x18\f \x01(\bR\x05typed\x12\x14\n" +
 	"\x05sites\x18\r \x01(\rR\x05sites\x12\x18\n" +
 	"\apartial\x18\x0e \x01(\bR\apartial\x12\x16\n" +
-	"\x06leased\x18\x0f \x01(\bR\x06leased\"\xfc\x03\n" +
+	"\x06leased\x18\x0f \x01(\bR\x06leased\x12\x1a\n" +
+	"\bsnapshot\x18\x10 \x01(\bR\bsnapshot\"\xf7\x04\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
@@ -2766,7 +3100,12 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\x06number\x18\x0f \x01(\x12R\x06number\x12\x19\n" +
 	"\bmay_redo\x18\x10 \x01(\bR\amayRedo\x12\x17\n" +
 	"\atime_us\x18\x11 \x01(\x04R\x06timeUs\x12\x19\n" +
-	"\bclock_id\x18\x12 \x01(\x06R\aclockId\"?\n" +
+	"\bclock_id\x18\x12 \x01(\x06R\aclockId\x12,\n" +
+	"\aresults\x18\x13 \x03(\v2\x12.henge.gosdk.ReplyR\aresults\x12\x1f\n" +
+	"\vfailed_item\x18\x14 \x01(\rR\n" +
+	"failedItem\x12\x16\n" +
+	"\x06cursor\x18\x15 \x01(\fR\x06cursor\x12\x12\n" +
+	"\x04done\x18\x16 \x01(\bR\x04done\"?\n" +
 	"\vClientFrame\x120\n" +
 	"\brequests\x18\x01 \x03(\v2\x14.henge.gosdk.RequestR\brequests\"y\n" +
 	"\vServerFrame\x12,\n" +
@@ -2811,7 +3150,7 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\x04done\x18\x05 \x01(\bR\x04done\x12'\n" +
 	"\x0fpartitions_done\x18\x06 \x01(\rR\x0epartitionsDone\x12\x15\n" +
 	"\x06now_ms\x18\a \x01(\x03R\x05nowMs\x12\x14\n" +
-	"\x05parts\x18\b \x01(\rR\x05parts\"\xde\x02\n" +
+	"\x05parts\x18\b \x01(\rR\x05parts\"\xfb\x02\n" +
 	"\fRangeRequest\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\fR\x06prefix\x12\x14\n" +
@@ -2826,7 +3165,8 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	" \x01(\x0e2\x17.henge.gosdk.QuorumModeR\x04mode\x12\x1b\n" +
 	"\tbudget_us\x18\v \x01(\x04R\bbudgetUs\x12\x1f\n" +
 	"\vasks_others\x18\f \x01(\bR\n" +
-	"asksOthersB\t\n" +
+	"asksOthers\x12\x1b\n" +
+	"\tkeys_only\x18\r \x01(\bR\bkeysOnlyB\t\n" +
 	"\a_quorum\"\xd9\x01\n" +
 	"\n" +
 	"RangeReply\x12\x12\n" +
@@ -2903,7 +3243,7 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x14.henge.gosdk.OutcomeR\aoutcome\x123\n" +
 	"\aresults\x18\x04 \x03(\v2\x19.henge.gosdk.CommandValueR\aresults\x12\x1c\n" +
 	"\texclusive\x18\x05 \x01(\bR\texclusive\x12#\n" +
-	"\rstate_version\x18\x06 \x01(\x04R\fstateVersion*\xd5\x01\n" +
+	"\rstate_version\x18\x06 \x01(\x04R\fstateVersion*\xa0\x02\n" +
 	"\x02Op\x12\x12\n" +
 	"\x0eOP_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -2924,7 +3264,11 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\tOP_UNLOCK\x10\v\x12\x0e\n" +
 	"\n" +
 	"OP_COMMAND\x10\f\x12\f\n" +
-	"\bOP_QUERY\x10\r*a\n" +
+	"\bOP_QUERY\x10\r\x12\x0f\n" +
+	"\vOP_TRANSACT\x10\x0e\x12\x0f\n" +
+	"\vOP_GET_MANY\x10\x0f\x12\x12\n" +
+	"\x0eOP_COUNT_RANGE\x10\x10\x12\x13\n" +
+	"\x0fOP_DELETE_RANGE\x10\x11*a\n" +
 	"\tCondition\x12\x12\n" +
 	"\x0eCONDITION_NONE\x10\x00\x12\x14\n" +
 	"\x10CONDITION_ABSENT\x10\x01\x12\x15\n" +
@@ -2938,7 +3282,7 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fOUTCOME_APPLIED\x10\x01\x12\x17\n" +
 	"\x13OUTCOME_NOT_APPLIED\x10\x02\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x032\xc1\a\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x032\x9d\t\n" +
 	"\x02Kv\x12A\n" +
 	"\aSession\x12\x18.henge.gosdk.ClientFrame\x1a\x18.henge.gosdk.ServerFrame(\x010\x01\x12/\n" +
 	"\x03Get\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x12/\n" +
@@ -2951,7 +3295,12 @@ const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\tIncrement\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x120\n" +
 	"\x04Lock\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x121\n" +
 	"\x05Renew\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x122\n" +
-	"\x06Unlock\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x12A\n" +
+	"\x06Unlock\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x124\n" +
+	"\bTransact\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x123\n" +
+	"\aGetMany\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x126\n" +
+	"\n" +
+	"CountRange\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x127\n" +
+	"\vDeleteRange\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x12A\n" +
 	"\aExecute\x12\x1b.henge.gosdk.ExecuteRequest\x1a\x19.henge.gosdk.ExecuteReply\x12=\n" +
 	"\x05Watch\x12\x19.henge.gosdk.WatchRequest\x1a\x17.henge.gosdk.WatchReply0\x01\x12B\n" +
 	"\tWatchMany\x12\x18.henge.gosdk.WatchOrders\x1a\x17.henge.gosdk.WatchFrame(\x010\x01\x12@\n" +
@@ -2970,101 +3319,116 @@ func file_henge_gosdk_client_proto_rawDescGZIP() []byte {
 	return file_henge_gosdk_client_proto_rawDescData
 }
 
-var file_henge_gosdk_client_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_henge_gosdk_client_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_henge_gosdk_client_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_henge_gosdk_client_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_henge_gosdk_client_proto_goTypes = []any{
 	(Op)(0),                        // 0: henge.gosdk.Op
 	(Condition)(0),                 // 1: henge.gosdk.Condition
 	(QuorumMode)(0),                // 2: henge.gosdk.QuorumMode
 	(Outcome)(0),                   // 3: henge.gosdk.Outcome
-	(CommandValue_Kind)(0),         // 4: henge.gosdk.CommandValue.Kind
-	(*Request)(nil),                // 5: henge.gosdk.Request
-	(*Facts)(nil),                  // 6: henge.gosdk.Facts
-	(*Reply)(nil),                  // 7: henge.gosdk.Reply
-	(*ClientFrame)(nil),            // 8: henge.gosdk.ClientFrame
-	(*ServerFrame)(nil),            // 9: henge.gosdk.ServerFrame
-	(*ScanPageRequest)(nil),        // 10: henge.gosdk.ScanPageRequest
-	(*HashField)(nil),              // 11: henge.gosdk.HashField
-	(*ScanEntry)(nil),              // 12: henge.gosdk.ScanEntry
-	(*ScanPageReply)(nil),          // 13: henge.gosdk.ScanPageReply
-	(*RangeRequest)(nil),           // 14: henge.gosdk.RangeRequest
-	(*RangeReply)(nil),             // 15: henge.gosdk.RangeReply
-	(*WatchRequest)(nil),           // 16: henge.gosdk.WatchRequest
-	(*WatchChange)(nil),            // 17: henge.gosdk.WatchChange
-	(*WatchReply)(nil),             // 18: henge.gosdk.WatchReply
-	(*WatchOrders)(nil),            // 19: henge.gosdk.WatchOrders
-	(*WatchFrame)(nil),             // 20: henge.gosdk.WatchFrame
-	(*ExecuteRequest)(nil),         // 21: henge.gosdk.ExecuteRequest
-	(*CommandValue)(nil),           // 22: henge.gosdk.CommandValue
-	(*ExecuteReply)(nil),           // 23: henge.gosdk.ExecuteReply
-	(*WatchOrders_Open)(nil),       // 24: henge.gosdk.WatchOrders.Open
-	(*WatchFrame_Item)(nil),        // 25: henge.gosdk.WatchFrame.Item
-	(*ExecuteRequest_Command)(nil), // 26: henge.gosdk.ExecuteRequest.Command
-	(*ExecuteRequest_Watched)(nil), // 27: henge.gosdk.ExecuteRequest.Watched
+	(Item_Kind)(0),                 // 4: henge.gosdk.Item.Kind
+	(CommandValue_Kind)(0),         // 5: henge.gosdk.CommandValue.Kind
+	(*Item)(nil),                   // 6: henge.gosdk.Item
+	(*RangeBounds)(nil),            // 7: henge.gosdk.RangeBounds
+	(*Request)(nil),                // 8: henge.gosdk.Request
+	(*Facts)(nil),                  // 9: henge.gosdk.Facts
+	(*Reply)(nil),                  // 10: henge.gosdk.Reply
+	(*ClientFrame)(nil),            // 11: henge.gosdk.ClientFrame
+	(*ServerFrame)(nil),            // 12: henge.gosdk.ServerFrame
+	(*ScanPageRequest)(nil),        // 13: henge.gosdk.ScanPageRequest
+	(*HashField)(nil),              // 14: henge.gosdk.HashField
+	(*ScanEntry)(nil),              // 15: henge.gosdk.ScanEntry
+	(*ScanPageReply)(nil),          // 16: henge.gosdk.ScanPageReply
+	(*RangeRequest)(nil),           // 17: henge.gosdk.RangeRequest
+	(*RangeReply)(nil),             // 18: henge.gosdk.RangeReply
+	(*WatchRequest)(nil),           // 19: henge.gosdk.WatchRequest
+	(*WatchChange)(nil),            // 20: henge.gosdk.WatchChange
+	(*WatchReply)(nil),             // 21: henge.gosdk.WatchReply
+	(*WatchOrders)(nil),            // 22: henge.gosdk.WatchOrders
+	(*WatchFrame)(nil),             // 23: henge.gosdk.WatchFrame
+	(*ExecuteRequest)(nil),         // 24: henge.gosdk.ExecuteRequest
+	(*CommandValue)(nil),           // 25: henge.gosdk.CommandValue
+	(*ExecuteReply)(nil),           // 26: henge.gosdk.ExecuteReply
+	(*WatchOrders_Open)(nil),       // 27: henge.gosdk.WatchOrders.Open
+	(*WatchFrame_Item)(nil),        // 28: henge.gosdk.WatchFrame.Item
+	(*ExecuteRequest_Command)(nil), // 29: henge.gosdk.ExecuteRequest.Command
+	(*ExecuteRequest_Watched)(nil), // 30: henge.gosdk.ExecuteRequest.Watched
 }
 var file_henge_gosdk_client_proto_depIdxs = []int32{
-	0,  // 0: henge.gosdk.Request.op:type_name -> henge.gosdk.Op
-	2,  // 1: henge.gosdk.Request.mode:type_name -> henge.gosdk.QuorumMode
-	1,  // 2: henge.gosdk.Request.condition:type_name -> henge.gosdk.Condition
-	3,  // 3: henge.gosdk.Reply.outcome:type_name -> henge.gosdk.Outcome
-	6,  // 4: henge.gosdk.Reply.facts:type_name -> henge.gosdk.Facts
-	5,  // 5: henge.gosdk.ClientFrame.requests:type_name -> henge.gosdk.Request
-	7,  // 6: henge.gosdk.ServerFrame.replies:type_name -> henge.gosdk.Reply
-	11, // 7: henge.gosdk.ScanEntry.fields:type_name -> henge.gosdk.HashField
-	12, // 8: henge.gosdk.ScanPageReply.entries:type_name -> henge.gosdk.ScanEntry
-	2,  // 9: henge.gosdk.RangeRequest.mode:type_name -> henge.gosdk.QuorumMode
-	12, // 10: henge.gosdk.RangeReply.entries:type_name -> henge.gosdk.ScanEntry
-	6,  // 11: henge.gosdk.RangeReply.facts:type_name -> henge.gosdk.Facts
-	17, // 12: henge.gosdk.WatchReply.changes:type_name -> henge.gosdk.WatchChange
-	24, // 13: henge.gosdk.WatchOrders.open:type_name -> henge.gosdk.WatchOrders.Open
-	25, // 14: henge.gosdk.WatchFrame.items:type_name -> henge.gosdk.WatchFrame.Item
-	26, // 15: henge.gosdk.ExecuteRequest.commands:type_name -> henge.gosdk.ExecuteRequest.Command
-	27, // 16: henge.gosdk.ExecuteRequest.watched:type_name -> henge.gosdk.ExecuteRequest.Watched
-	4,  // 17: henge.gosdk.CommandValue.kind:type_name -> henge.gosdk.CommandValue.Kind
-	22, // 18: henge.gosdk.CommandValue.elements:type_name -> henge.gosdk.CommandValue
-	3,  // 19: henge.gosdk.ExecuteReply.outcome:type_name -> henge.gosdk.Outcome
-	22, // 20: henge.gosdk.ExecuteReply.results:type_name -> henge.gosdk.CommandValue
-	16, // 21: henge.gosdk.WatchOrders.Open.request:type_name -> henge.gosdk.WatchRequest
-	18, // 22: henge.gosdk.WatchFrame.Item.reply:type_name -> henge.gosdk.WatchReply
-	8,  // 23: henge.gosdk.Kv.Session:input_type -> henge.gosdk.ClientFrame
-	5,  // 24: henge.gosdk.Kv.Get:input_type -> henge.gosdk.Request
-	5,  // 25: henge.gosdk.Kv.Put:input_type -> henge.gosdk.Request
-	5,  // 26: henge.gosdk.Kv.Delete:input_type -> henge.gosdk.Request
-	5,  // 27: henge.gosdk.Kv.Touch:input_type -> henge.gosdk.Request
-	5,  // 28: henge.gosdk.Kv.Persist:input_type -> henge.gosdk.Request
-	5,  // 29: henge.gosdk.Kv.Set:input_type -> henge.gosdk.Request
-	5,  // 30: henge.gosdk.Kv.DeleteIf:input_type -> henge.gosdk.Request
-	5,  // 31: henge.gosdk.Kv.Increment:input_type -> henge.gosdk.Request
-	5,  // 32: henge.gosdk.Kv.Lock:input_type -> henge.gosdk.Request
-	5,  // 33: henge.gosdk.Kv.Renew:input_type -> henge.gosdk.Request
-	5,  // 34: henge.gosdk.Kv.Unlock:input_type -> henge.gosdk.Request
-	21, // 35: henge.gosdk.Kv.Execute:input_type -> henge.gosdk.ExecuteRequest
-	16, // 36: henge.gosdk.Kv.Watch:input_type -> henge.gosdk.WatchRequest
-	19, // 37: henge.gosdk.Kv.WatchMany:input_type -> henge.gosdk.WatchOrders
-	10, // 38: henge.gosdk.Kv.Scan:input_type -> henge.gosdk.ScanPageRequest
-	14, // 39: henge.gosdk.Kv.Range:input_type -> henge.gosdk.RangeRequest
-	9,  // 40: henge.gosdk.Kv.Session:output_type -> henge.gosdk.ServerFrame
-	7,  // 41: henge.gosdk.Kv.Get:output_type -> henge.gosdk.Reply
-	7,  // 42: henge.gosdk.Kv.Put:output_type -> henge.gosdk.Reply
-	7,  // 43: henge.gosdk.Kv.Delete:output_type -> henge.gosdk.Reply
-	7,  // 44: henge.gosdk.Kv.Touch:output_type -> henge.gosdk.Reply
-	7,  // 45: henge.gosdk.Kv.Persist:output_type -> henge.gosdk.Reply
-	7,  // 46: henge.gosdk.Kv.Set:output_type -> henge.gosdk.Reply
-	7,  // 47: henge.gosdk.Kv.DeleteIf:output_type -> henge.gosdk.Reply
-	7,  // 48: henge.gosdk.Kv.Increment:output_type -> henge.gosdk.Reply
-	7,  // 49: henge.gosdk.Kv.Lock:output_type -> henge.gosdk.Reply
-	7,  // 50: henge.gosdk.Kv.Renew:output_type -> henge.gosdk.Reply
-	7,  // 51: henge.gosdk.Kv.Unlock:output_type -> henge.gosdk.Reply
-	23, // 52: henge.gosdk.Kv.Execute:output_type -> henge.gosdk.ExecuteReply
-	18, // 53: henge.gosdk.Kv.Watch:output_type -> henge.gosdk.WatchReply
-	20, // 54: henge.gosdk.Kv.WatchMany:output_type -> henge.gosdk.WatchFrame
-	13, // 55: henge.gosdk.Kv.Scan:output_type -> henge.gosdk.ScanPageReply
-	15, // 56: henge.gosdk.Kv.Range:output_type -> henge.gosdk.RangeReply
-	40, // [40:57] is the sub-list for method output_type
-	23, // [23:40] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	4,  // 0: henge.gosdk.Item.kind:type_name -> henge.gosdk.Item.Kind
+	0,  // 1: henge.gosdk.Request.op:type_name -> henge.gosdk.Op
+	2,  // 2: henge.gosdk.Request.mode:type_name -> henge.gosdk.QuorumMode
+	6,  // 3: henge.gosdk.Request.items:type_name -> henge.gosdk.Item
+	7,  // 4: henge.gosdk.Request.range:type_name -> henge.gosdk.RangeBounds
+	1,  // 5: henge.gosdk.Request.condition:type_name -> henge.gosdk.Condition
+	3,  // 6: henge.gosdk.Reply.outcome:type_name -> henge.gosdk.Outcome
+	9,  // 7: henge.gosdk.Reply.facts:type_name -> henge.gosdk.Facts
+	10, // 8: henge.gosdk.Reply.results:type_name -> henge.gosdk.Reply
+	8,  // 9: henge.gosdk.ClientFrame.requests:type_name -> henge.gosdk.Request
+	10, // 10: henge.gosdk.ServerFrame.replies:type_name -> henge.gosdk.Reply
+	14, // 11: henge.gosdk.ScanEntry.fields:type_name -> henge.gosdk.HashField
+	15, // 12: henge.gosdk.ScanPageReply.entries:type_name -> henge.gosdk.ScanEntry
+	2,  // 13: henge.gosdk.RangeRequest.mode:type_name -> henge.gosdk.QuorumMode
+	15, // 14: henge.gosdk.RangeReply.entries:type_name -> henge.gosdk.ScanEntry
+	9,  // 15: henge.gosdk.RangeReply.facts:type_name -> henge.gosdk.Facts
+	20, // 16: henge.gosdk.WatchReply.changes:type_name -> henge.gosdk.WatchChange
+	27, // 17: henge.gosdk.WatchOrders.open:type_name -> henge.gosdk.WatchOrders.Open
+	28, // 18: henge.gosdk.WatchFrame.items:type_name -> henge.gosdk.WatchFrame.Item
+	29, // 19: henge.gosdk.ExecuteRequest.commands:type_name -> henge.gosdk.ExecuteRequest.Command
+	30, // 20: henge.gosdk.ExecuteRequest.watched:type_name -> henge.gosdk.ExecuteRequest.Watched
+	5,  // 21: henge.gosdk.CommandValue.kind:type_name -> henge.gosdk.CommandValue.Kind
+	25, // 22: henge.gosdk.CommandValue.elements:type_name -> henge.gosdk.CommandValue
+	3,  // 23: henge.gosdk.ExecuteReply.outcome:type_name -> henge.gosdk.Outcome
+	25, // 24: henge.gosdk.ExecuteReply.results:type_name -> henge.gosdk.CommandValue
+	19, // 25: henge.gosdk.WatchOrders.Open.request:type_name -> henge.gosdk.WatchRequest
+	21, // 26: henge.gosdk.WatchFrame.Item.reply:type_name -> henge.gosdk.WatchReply
+	11, // 27: henge.gosdk.Kv.Session:input_type -> henge.gosdk.ClientFrame
+	8,  // 28: henge.gosdk.Kv.Get:input_type -> henge.gosdk.Request
+	8,  // 29: henge.gosdk.Kv.Put:input_type -> henge.gosdk.Request
+	8,  // 30: henge.gosdk.Kv.Delete:input_type -> henge.gosdk.Request
+	8,  // 31: henge.gosdk.Kv.Touch:input_type -> henge.gosdk.Request
+	8,  // 32: henge.gosdk.Kv.Persist:input_type -> henge.gosdk.Request
+	8,  // 33: henge.gosdk.Kv.Set:input_type -> henge.gosdk.Request
+	8,  // 34: henge.gosdk.Kv.DeleteIf:input_type -> henge.gosdk.Request
+	8,  // 35: henge.gosdk.Kv.Increment:input_type -> henge.gosdk.Request
+	8,  // 36: henge.gosdk.Kv.Lock:input_type -> henge.gosdk.Request
+	8,  // 37: henge.gosdk.Kv.Renew:input_type -> henge.gosdk.Request
+	8,  // 38: henge.gosdk.Kv.Unlock:input_type -> henge.gosdk.Request
+	8,  // 39: henge.gosdk.Kv.Transact:input_type -> henge.gosdk.Request
+	8,  // 40: henge.gosdk.Kv.GetMany:input_type -> henge.gosdk.Request
+	8,  // 41: henge.gosdk.Kv.CountRange:input_type -> henge.gosdk.Request
+	8,  // 42: henge.gosdk.Kv.DeleteRange:input_type -> henge.gosdk.Request
+	24, // 43: henge.gosdk.Kv.Execute:input_type -> henge.gosdk.ExecuteRequest
+	19, // 44: henge.gosdk.Kv.Watch:input_type -> henge.gosdk.WatchRequest
+	22, // 45: henge.gosdk.Kv.WatchMany:input_type -> henge.gosdk.WatchOrders
+	13, // 46: henge.gosdk.Kv.Scan:input_type -> henge.gosdk.ScanPageRequest
+	17, // 47: henge.gosdk.Kv.Range:input_type -> henge.gosdk.RangeRequest
+	12, // 48: henge.gosdk.Kv.Session:output_type -> henge.gosdk.ServerFrame
+	10, // 49: henge.gosdk.Kv.Get:output_type -> henge.gosdk.Reply
+	10, // 50: henge.gosdk.Kv.Put:output_type -> henge.gosdk.Reply
+	10, // 51: henge.gosdk.Kv.Delete:output_type -> henge.gosdk.Reply
+	10, // 52: henge.gosdk.Kv.Touch:output_type -> henge.gosdk.Reply
+	10, // 53: henge.gosdk.Kv.Persist:output_type -> henge.gosdk.Reply
+	10, // 54: henge.gosdk.Kv.Set:output_type -> henge.gosdk.Reply
+	10, // 55: henge.gosdk.Kv.DeleteIf:output_type -> henge.gosdk.Reply
+	10, // 56: henge.gosdk.Kv.Increment:output_type -> henge.gosdk.Reply
+	10, // 57: henge.gosdk.Kv.Lock:output_type -> henge.gosdk.Reply
+	10, // 58: henge.gosdk.Kv.Renew:output_type -> henge.gosdk.Reply
+	10, // 59: henge.gosdk.Kv.Unlock:output_type -> henge.gosdk.Reply
+	10, // 60: henge.gosdk.Kv.Transact:output_type -> henge.gosdk.Reply
+	10, // 61: henge.gosdk.Kv.GetMany:output_type -> henge.gosdk.Reply
+	10, // 62: henge.gosdk.Kv.CountRange:output_type -> henge.gosdk.Reply
+	10, // 63: henge.gosdk.Kv.DeleteRange:output_type -> henge.gosdk.Reply
+	26, // 64: henge.gosdk.Kv.Execute:output_type -> henge.gosdk.ExecuteReply
+	21, // 65: henge.gosdk.Kv.Watch:output_type -> henge.gosdk.WatchReply
+	23, // 66: henge.gosdk.Kv.WatchMany:output_type -> henge.gosdk.WatchFrame
+	16, // 67: henge.gosdk.Kv.Scan:output_type -> henge.gosdk.ScanPageReply
+	18, // 68: henge.gosdk.Kv.Range:output_type -> henge.gosdk.RangeReply
+	48, // [48:69] is the sub-list for method output_type
+	27, // [27:48] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_henge_gosdk_client_proto_init() }
@@ -3073,15 +3437,16 @@ func file_henge_gosdk_client_proto_init() {
 		return
 	}
 	file_henge_gosdk_client_proto_msgTypes[0].OneofWrappers = []any{}
-	file_henge_gosdk_client_proto_msgTypes[5].OneofWrappers = []any{}
-	file_henge_gosdk_client_proto_msgTypes[9].OneofWrappers = []any{}
+	file_henge_gosdk_client_proto_msgTypes[2].OneofWrappers = []any{}
+	file_henge_gosdk_client_proto_msgTypes[7].OneofWrappers = []any{}
+	file_henge_gosdk_client_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_henge_gosdk_client_proto_rawDesc), len(file_henge_gosdk_client_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   23,
+			NumEnums:      6,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

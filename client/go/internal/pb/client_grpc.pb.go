@@ -36,6 +36,11 @@
 //   Read the key, and send the new value with the context of the reply and `if_unchanged`. After code 10 (ABORTED) with
 //   OUTCOME_NOT_APPLIED, start again.
 //
+// How to write a key only if it has no value
+//
+//   Send Set with CONDITION_ABSENT, in any kind of bucket. A versioned one needs cluster version 0.7, and treats it as
+//   a Put with `if_unchanged`.
+//
 // Linearizable buckets
 //
 //   A key has one value with a version. Write it with Set, DeleteIf and Increment. A Put or a Delete with a context is
@@ -45,6 +50,7 @@
 //
 //   A key has one of the types of Redis. Execute runs Redis commands on it. The calls for one key, except those for
 //   locks, work on strings. A Put or a Delete compares its context only with `keeps_unseen` or `if_unchanged`.
+//   Transact changes several keys at once, and GetMany reads several at one instant.
 //
 // How to hold a lock, or win an election
 //
@@ -76,23 +82,27 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Kv_Session_FullMethodName   = "/henge.v1.Kv/Session"
-	Kv_Get_FullMethodName       = "/henge.v1.Kv/Get"
-	Kv_Put_FullMethodName       = "/henge.v1.Kv/Put"
-	Kv_Delete_FullMethodName    = "/henge.v1.Kv/Delete"
-	Kv_Touch_FullMethodName     = "/henge.v1.Kv/Touch"
-	Kv_Persist_FullMethodName   = "/henge.v1.Kv/Persist"
-	Kv_Set_FullMethodName       = "/henge.v1.Kv/Set"
-	Kv_DeleteIf_FullMethodName  = "/henge.v1.Kv/DeleteIf"
-	Kv_Increment_FullMethodName = "/henge.v1.Kv/Increment"
-	Kv_Lock_FullMethodName      = "/henge.v1.Kv/Lock"
-	Kv_Renew_FullMethodName     = "/henge.v1.Kv/Renew"
-	Kv_Unlock_FullMethodName    = "/henge.v1.Kv/Unlock"
-	Kv_Execute_FullMethodName   = "/henge.v1.Kv/Execute"
-	Kv_Watch_FullMethodName     = "/henge.v1.Kv/Watch"
-	Kv_WatchMany_FullMethodName = "/henge.v1.Kv/WatchMany"
-	Kv_Scan_FullMethodName      = "/henge.v1.Kv/Scan"
-	Kv_Range_FullMethodName     = "/henge.v1.Kv/Range"
+	Kv_Session_FullMethodName     = "/henge.v1.Kv/Session"
+	Kv_Get_FullMethodName         = "/henge.v1.Kv/Get"
+	Kv_Put_FullMethodName         = "/henge.v1.Kv/Put"
+	Kv_Delete_FullMethodName      = "/henge.v1.Kv/Delete"
+	Kv_Touch_FullMethodName       = "/henge.v1.Kv/Touch"
+	Kv_Persist_FullMethodName     = "/henge.v1.Kv/Persist"
+	Kv_Set_FullMethodName         = "/henge.v1.Kv/Set"
+	Kv_DeleteIf_FullMethodName    = "/henge.v1.Kv/DeleteIf"
+	Kv_Increment_FullMethodName   = "/henge.v1.Kv/Increment"
+	Kv_Lock_FullMethodName        = "/henge.v1.Kv/Lock"
+	Kv_Renew_FullMethodName       = "/henge.v1.Kv/Renew"
+	Kv_Unlock_FullMethodName      = "/henge.v1.Kv/Unlock"
+	Kv_Transact_FullMethodName    = "/henge.v1.Kv/Transact"
+	Kv_GetMany_FullMethodName     = "/henge.v1.Kv/GetMany"
+	Kv_CountRange_FullMethodName  = "/henge.v1.Kv/CountRange"
+	Kv_DeleteRange_FullMethodName = "/henge.v1.Kv/DeleteRange"
+	Kv_Execute_FullMethodName     = "/henge.v1.Kv/Execute"
+	Kv_Watch_FullMethodName       = "/henge.v1.Kv/Watch"
+	Kv_WatchMany_FullMethodName   = "/henge.v1.Kv/WatchMany"
+	Kv_Scan_FullMethodName        = "/henge.v1.Kv/Scan"
+	Kv_Range_FullMethodName       = "/henge.v1.Kv/Range"
 )
 
 // KvClient is the client API for Kv service.
@@ -114,6 +124,10 @@ type KvClient interface {
 	Lock(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error)
 	Renew(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error)
 	Unlock(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error)
+	Transact(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error)
+	GetMany(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error)
+	CountRange(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error)
+	DeleteRange(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error)
 	// Redis commands, or a transaction of them, in a typed or a linearizable bucket.
 	Execute(ctx context.Context, in *ExecuteRequest, opts ...grpc.CallOption) (*ExecuteReply, error)
 	// A snapshot of a key or a prefix, then its changes. The stream always ends with an error. After UNAVAILABLE, or
@@ -123,8 +137,8 @@ type KvClient interface {
 	WatchMany(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WatchOrders, WatchFrame], error)
 	// The live records of a bucket in ring order, one page for each call. A page may be empty before the last one.
 	Scan(ctx context.Context, in *ScanPageRequest, opts ...grpc.CallOption) (*ScanPageReply, error)
-	// The live keys under a hash tag in a versioned bucket, sorted, one page for each call. It asks only the owners of
-	// the tag's partition, and is fastest at one of them. A page may be short or empty before the last one.
+	// The live keys under a hash tag in a versioned or typed bucket, sorted, one page for each call. It asks only the
+	// owners of the tag's partition, and is fastest at one of them. A page may be short or empty before the last one.
 	Range(ctx context.Context, in *RangeRequest, opts ...grpc.CallOption) (*RangeReply, error)
 }
 
@@ -259,6 +273,46 @@ func (c *kvClient) Unlock(ctx context.Context, in *Request, opts ...grpc.CallOpt
 	return out, nil
 }
 
+func (c *kvClient) Transact(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Reply)
+	err := c.cc.Invoke(ctx, Kv_Transact_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kvClient) GetMany(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Reply)
+	err := c.cc.Invoke(ctx, Kv_GetMany_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kvClient) CountRange(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Reply)
+	err := c.cc.Invoke(ctx, Kv_CountRange_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kvClient) DeleteRange(ctx context.Context, in *Request, opts ...grpc.CallOption) (*Reply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Reply)
+	err := c.cc.Invoke(ctx, Kv_DeleteRange_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kvClient) Execute(ctx context.Context, in *ExecuteRequest, opts ...grpc.CallOption) (*ExecuteReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ExecuteReply)
@@ -340,6 +394,10 @@ type KvServer interface {
 	Lock(context.Context, *Request) (*Reply, error)
 	Renew(context.Context, *Request) (*Reply, error)
 	Unlock(context.Context, *Request) (*Reply, error)
+	Transact(context.Context, *Request) (*Reply, error)
+	GetMany(context.Context, *Request) (*Reply, error)
+	CountRange(context.Context, *Request) (*Reply, error)
+	DeleteRange(context.Context, *Request) (*Reply, error)
 	// Redis commands, or a transaction of them, in a typed or a linearizable bucket.
 	Execute(context.Context, *ExecuteRequest) (*ExecuteReply, error)
 	// A snapshot of a key or a prefix, then its changes. The stream always ends with an error. After UNAVAILABLE, or
@@ -349,8 +407,8 @@ type KvServer interface {
 	WatchMany(grpc.BidiStreamingServer[WatchOrders, WatchFrame]) error
 	// The live records of a bucket in ring order, one page for each call. A page may be empty before the last one.
 	Scan(context.Context, *ScanPageRequest) (*ScanPageReply, error)
-	// The live keys under a hash tag in a versioned bucket, sorted, one page for each call. It asks only the owners of
-	// the tag's partition, and is fastest at one of them. A page may be short or empty before the last one.
+	// The live keys under a hash tag in a versioned or typed bucket, sorted, one page for each call. It asks only the
+	// owners of the tag's partition, and is fastest at one of them. A page may be short or empty before the last one.
 	Range(context.Context, *RangeRequest) (*RangeReply, error)
 	mustEmbedUnimplementedKvServer()
 }
@@ -397,6 +455,18 @@ func (UnimplementedKvServer) Renew(context.Context, *Request) (*Reply, error) {
 }
 func (UnimplementedKvServer) Unlock(context.Context, *Request) (*Reply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Unlock not implemented")
+}
+func (UnimplementedKvServer) Transact(context.Context, *Request) (*Reply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Transact not implemented")
+}
+func (UnimplementedKvServer) GetMany(context.Context, *Request) (*Reply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method GetMany not implemented")
+}
+func (UnimplementedKvServer) CountRange(context.Context, *Request) (*Reply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method CountRange not implemented")
+}
+func (UnimplementedKvServer) DeleteRange(context.Context, *Request) (*Reply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method DeleteRange not implemented")
 }
 func (UnimplementedKvServer) Execute(context.Context, *ExecuteRequest) (*ExecuteReply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Execute not implemented")
@@ -639,6 +709,78 @@ func _Kv_Unlock_Handler(srv interface{}, ctx context.Context, dec func(interface
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Kv_Transact_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(Request)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KvServer).Transact(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Kv_Transact_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KvServer).Transact(ctx, req.(*Request))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Kv_GetMany_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(Request)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KvServer).GetMany(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Kv_GetMany_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KvServer).GetMany(ctx, req.(*Request))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Kv_CountRange_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(Request)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KvServer).CountRange(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Kv_CountRange_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KvServer).CountRange(ctx, req.(*Request))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Kv_DeleteRange_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(Request)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KvServer).DeleteRange(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Kv_DeleteRange_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KvServer).DeleteRange(ctx, req.(*Request))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Kv_Execute_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ExecuteRequest)
 	if err := dec(in); err != nil {
@@ -761,6 +903,22 @@ var Kv_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Unlock",
 			Handler:    _Kv_Unlock_Handler,
+		},
+		{
+			MethodName: "Transact",
+			Handler:    _Kv_Transact_Handler,
+		},
+		{
+			MethodName: "GetMany",
+			Handler:    _Kv_GetMany_Handler,
+		},
+		{
+			MethodName: "CountRange",
+			Handler:    _Kv_CountRange_Handler,
+		},
+		{
+			MethodName: "DeleteRange",
+			Handler:    _Kv_DeleteRange_Handler,
 		},
 		{
 			MethodName: "Execute",

@@ -26,10 +26,18 @@ func (c *caller) call(ctx context.Context, client *henge.Client, name, key strin
 	case "increment":
 		_, err := client.Increment(ctx, key, 1)
 		return nil, err
-	case "write", "write-over", "write-if", "delete-over", "touch", "persist", "add":
+	case "write", "write-over", "write-if", "write-absent", "delete-over", "touch", "persist", "add":
 		return write(ctx, client, name, padded)
 	case "put-many", "get-many", "delete-many":
 		return batch(ctx, client, name, parts)
+	case "transact":
+		return transact(ctx, client, parts)
+	case "read-many":
+		return readMany(ctx, client, parts), nil
+	case "range-items":
+		return rangeItems(ctx, client, parts)
+	case "count-range", "delete-range":
+		return loopOverRange(ctx, client, name, parts)
 	case "range":
 		return keysOf(client.Range(ctx, henge.RangeQuery{Prefix: key}))
 	case "scan":
@@ -98,6 +106,8 @@ func write(ctx context.Context, client *henge.Client, name string, parts []strin
 		return client.PutOver(ctx, key, value, seen)
 	case "write-if":
 		return client.PutIf(ctx, key, value, henge.Unchanged(seen))
+	case "write-absent":
+		return client.PutIf(ctx, key, value, henge.Absent())
 	case "delete-over":
 		return client.DeleteSeen(ctx, key, seen)
 	case "touch":
@@ -163,11 +173,17 @@ func page(ctx context.Context, client *henge.Client, name string, parts []string
 	return map[string]any{"keys": keys, "cursor": hex.EncodeToString(page.Cursor), "done": page.Done}, err
 }
 
+// expanded turns the word *N into N letters.
+func expanded(word string) string {
+	if letters, ok := strings.CutPrefix(word, "*"); ok && letters != "" {
+		return strings.Repeat("x", numberOf(letters))
+	}
+	return word
+}
+
 func command(ctx context.Context, client *henge.Client, words []string) (int, error) {
 	for i, word := range words {
-		if letters, ok := strings.CutPrefix(word, "*"); ok && letters != "" {
-			words[i] = strings.Repeat("x", numberOf(letters))
-		}
+		words[i] = expanded(word)
 	}
 	reply, err := client.Execute(ctx, words)
 	return bytesIn(reply), err

@@ -137,7 +137,8 @@ func (c *caller) answer(name, bucket, key string, timeout time.Duration) any {
 		c.lastReceipt, result = receipt, nil
 	}
 	if c.lastResult = result; err != nil {
-		c.lastResult, c.lastError = nil, err
+		c.lastError = err
+		c.lastResult, _ = result.(lasting)
 	}
 	return endingOf(err)
 }
