@@ -13,12 +13,15 @@ root.resolveAll();
 const types = new Set(USED.map((name) => root.lookupType(`henge.v1.${name}`)));
 const enums = new Set();
 
+/** Puts the name of the enclosing message before that of a nested type, since several of those have the same name. */
+const nameOf = ({ name, parent }) => parent instanceof protobuf.Type ? parent.name + name : name;
+
 /** Returns the TypeScript type of one value of a field, and the code that reads it from `r` and writes it to `w`. */
 function shapeOf({ name, type, resolvedType: inner }) {
   if (inner instanceof protobuf.Type) {
     types.add(inner);
-    return { ts: inner.name, wire: 2, read: `${inner.name}.read(r, r.uint32() + r.pos)`,
-      write: (v) => `${inner.name}.write(w.fork(), ${v}).ldelim()` };
+    return { ts: nameOf(inner), wire: 2, read: `${nameOf(inner)}.read(r, r.uint32() + r.pos)`,
+      write: (v) => `${nameOf(inner)}.write(w.fork(), ${v}).ldelim()` };
   }
   if (inner) enums.add(inner);
   const scalar = inner ? "int32" : type;
@@ -57,8 +60,8 @@ let text = `// Made by generate.mjs.
 import type { Reader, Writer } from "protobufjs/minimal.js";
 import { type Bits, EMPTY, fromBigInt, long, readBigInt, readFixed, readNumber } from "./wire.js";
 `;
-for (const { name, fieldsArray } of types) {
-  const fields = fieldsArray.map((field) => ({ name: field.name, ...linesOf(field) }));
+for (const type of types) {
+  const name = nameOf(type), fields = type.fieldsArray.map((field) => ({ name: field.name, ...linesOf(field) }));
   text += `
 export interface ${name} { ${fields.map((field) => `${field.name}: ${field.type};`).join(" ")} }
 export const ${name} = {
@@ -81,9 +84,9 @@ export const ${name} = {
 };
 `;
 }
-for (const { name, values } of enums) {
+for (const { name, values, parent } of enums) {
   const members = Object.entries(values).map(([member, number]) =>
     `${member.split("_").slice(name.match(/[A-Z]/g).length).join("_")}: ${number}`);
-  text += `export const ${name} = { ${members.join(", ")} } as const;\n`;
+  text += `export const ${nameOf({ name, parent })} = { ${members.join(", ")} } as const;\n`;
 }
 writeFileSync(path("src/messages.ts"), text);

@@ -38,6 +38,8 @@ export function big(given: unknown, name: string, least: bigint, most: bigint): 
   throw invalid(`${name} is the ${typeof given} ${String(given)}: give a bigint from ${least} to ${most}`);
 }
 
+export const delta = (given: unknown): bigint => big(given, "the increment", -(2n ** 63n), 2n ** 63n - 1n);
+
 /**
  * Checks a time in milliseconds. Rounds fractions up, so that a short time doesn't become 0, which can mean "forever"
  * or "don't wait".

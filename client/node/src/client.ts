@@ -6,14 +6,16 @@ import type { Bytes } from "./checks.js";
 import { Cluster } from "./cluster.js";
 import { type CommandResult, commandWork, type Word } from "./commands.js";
 import { invalid } from "./errors.js";
-import { batch, get, mutate, put, putOptions, write, writeIf } from "./keys.js";
+import { batch, get, getMany, mutate, put, putOptions, write, writeIf } from "./keys.js";
 import { Lock } from "./lock.js";
 import { Op } from "./messages.js";
 import type * as o from "./options.js";
 import { range, rangePage, scan, scanPage } from "./pages.js";
+import { rangeLoop } from "./range-loop.js";
 import { Call } from "./request.js";
 import type { Entry, Item, Leader, Page, Read, Receipt } from "./results.js";
 import { CALL_OPTIONS, narrowed, refuseSites, type Scope, scopeOf } from "./scope.js";
+import { transact, type TransactItem, type TransactReceipt } from "./transact.js";
 import { type Codec, TypedClient } from "./typed.js";
 import { update, type Updater } from "./update.js";
 import { watch } from "./watch.js";
@@ -21,7 +23,8 @@ import { watch } from "./watch.js";
 const CLIENT = ["tls", "tlsPem", "token", "tokenFile", "tokenProvider", "cluster", "endpointsOnly", "connectTimeoutMs",
   "failoverTimeoutMs", "inFlightMax", "logger", "hook"];
 const GET = ["resolver"], PUT = ["context", "ttlMs", "blind"], TTL = ["ttlMs"], NONE: string[] = [];
-const SCAN = ["prefix", "cursor", "part", "parts"], RANGE = ["start", "end", "reverse", "limit", "cursor", "onPartial"];
+const SCAN = ["prefix", "cursor", "part", "parts"];
+const RANGE_LOOP = ["start", "end", "cursor", "onPartial"], RANGE = [...RANGE_LOOP, "reverse", "limit", "keysOnly"];
 const CLOSE_TIMEOUT_MS = 5000;
 
 const keysOf = (keys: Iterable<Bytes>): Buffer[] => checks.list(keys, "keys").map(checks.key);
@@ -131,6 +134,11 @@ export class Client implements AsyncDisposable {
       { value: checks.bytes(value, "value"), ttlMs: checks.ttl(options?.ttlMs) }, condition));
   }
 
+  /** Writes the value only if the key has none, in any bucket. Otherwise rejects with ConditionFailedError. */
+  putIfAbsent(key: Bytes, value: Bytes, options?: o.TtlOptions): Promise<Receipt> {
+    return this.putIf(key, value, { version: 0n }, options);
+  }
+
   /** Deletes the key only if the condition holds. Otherwise rejects with ConditionFailedError. */
   deleteIf(key: Bytes, condition: o.Condition, options?: o.CallOptions): Promise<Receipt> {
     return this.#run("delete_if", options, NONE, () => writeIf(Op.DELETE, checks.key(key), {}, condition));
@@ -166,8 +174,7 @@ export class Client implements AsyncDisposable {
   /** Adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets `ttlMs`. */
   increment(key: Bytes, by: bigint | number = 1n, options?: o.TtlOptions): Promise<bigint> {
     return this.#run("increment", options, TTL, () => {
-      const delta = checks.big(by, "the increment", -(2n ** 63n), 2n ** 63n - 1n);
-      const name = checks.key(key), ttlMs = checks.ttl(options?.ttlMs);
+      const delta = checks.delta(by), name = checks.key(key), ttlMs = checks.ttl(options?.ttlMs);
       return async (scope) => {
         refuseSites(scope, "increment");
         return (await new Call(scope, Op.INCREMENT, name, { delta, ttlMs }).send()).number;
@@ -175,11 +182,25 @@ export class Client implements AsyncDisposable {
     });
   }
 
-  /** Reads many keys at once. The timeout applies to each key. Rejects with BatchError if any key fails. */
+  /**
+   * Applies all items or none, in a typed bucket. It takes up to 100 items on different keys, with 4 MiB of keys,
+   * values and contexts. The keys must have one hash tag, unless the bucket is a together one. If a condition doesn't
+   * hold, it rejects with ConditionFailedError. `error.failedItem` tells which item has caused a refusal.
+   */
+  transact(items: Iterable<TransactItem>, options?: o.CallOptions): Promise<TransactReceipt> {
+    return this.#run("transact", options, NONE, () => transact(items));
+  }
+
+  /**
+   * Reads many keys at once. The timeout applies to each key. Rejects with BatchError if any key fails.
+   *
+   * In a typed bucket, it reads up to 1,000 keys at one instant if they have one hash tag, or if the bucket is a
+   * together one. `facts.snapshot` of each result tells whether it has.
+   */
   getMany(keys: Iterable<Bytes>, options?: o.GetOptions): Promise<Read[]> {
     return this.#run("get_many", options, GET, () => {
       const resolver = checks.optional(options?.resolver, "resolver"), names = keysOf(keys);
-      return (scope) => batch(names, (key) => get(scope, key, resolver));
+      return (scope) => getMany(scope, names, resolver);
     });
   }
 
@@ -211,7 +232,10 @@ export class Client implements AsyncDisposable {
     return this.#run("scan", options, SCAN, () => scanPage(options));
   }
 
-  /** Yields the keys with a prefix, sorted by their bytes. The prefix needs a whole hash tag, as in "{ada}:order:". */
+  /**
+   * Yields the keys with a prefix in a versioned or typed bucket, sorted by their bytes. The prefix needs a whole hash
+   * tag, as in "{ada}:order:", except in a together bucket.
+   */
   async *range(prefix: Bytes, options: o.RangeOptions = {}): AsyncGenerator<Item, void> {
     yield* range(narrowed(this.#scope, options, RANGE), prefix, options);
   }
@@ -219,6 +243,22 @@ export class Client implements AsyncDisposable {
   /** Returns one page of a range, with the cursor of the next one. It has at most `limit` keys, by default 1,000. */
   rangePage(prefix: Bytes, options: o.RangeOptions = {}): Promise<Page> {
     return this.#run("range", options, RANGE, () => rangePage(prefix, options));
+  }
+
+  /**
+   * Counts the keys of a range. A large one takes several steps, which show different instants. After a failure,
+   * `error.progress` tells how far the call has come.
+   */
+  countRange(prefix: Bytes, options: o.RangeLoopOptions = {}): Promise<number> {
+    return this.#run("count_range", options, RANGE_LOOP, () => rangeLoop(Op.COUNT_RANGE, prefix, options));
+  }
+
+  /**
+   * Deletes the keys of a range in the steps of `countRange`, and so not atomically, and returns their number. A key
+   * that is written meanwhile may stay or go. Once some keys are deleted, a failure is an OutcomeUnknownError.
+   */
+  deleteRange(prefix: Bytes, options: o.RangeLoopOptions = {}): Promise<number> {
+    return this.#run("delete_range", options, RANGE_LOOP, () => rangeLoop(Op.DELETE_RANGE, prefix, options));
   }
 
   /**

@@ -4,7 +4,7 @@ import { bound, type Work } from "./calls.js";
 import * as checks from "./checks.js";
 import { codeOf, CommandError, invalid, OutcomeUnknownError } from "./errors.js";
 import type { Link } from "./link.js";
-import { type CommandValue, ExecuteReply, ExecuteRequest, Kind, Outcome } from "./messages.js";
+import { type CommandValue, CommandValueKind as Kind, ExecuteReply, ExecuteRequest, Outcome } from "./messages.js";
 import { Attempts, Failure, refused } from "./retry.js";
 import { commandBucket, refuseSites, type Scope } from "./scope.js";
 import { now, sleep, within } from "./time.js";

@@ -16,8 +16,21 @@ export const isTransient = (code: Code): boolean =>
 /** Returns whether a node has refused the client's credentials, or their rights. */
 export const isDenial = (code: Code): boolean => code === "UNAUTHENTICATED" || code === "PERMISSION_DENIED";
 
+/** How far the count or the delete of a range has come. */
+export interface RangeProgress {
+  /** The keys that the call has counted or deleted. A delete misses those of a step without an answer. */
+  count: number;
+  /** Pass it as the option `cursor` of the same call, to go on from there. */
+  cursor: Buffer;
+}
+
 /** The base of all errors of Henge. */
 export class HengeError extends Error {
+  /** The index of the item for which `transact` was refused, if a single item was the reason. */
+  declare failedItem?: number;
+  /** How far `countRange` or `deleteRange` has come, unless the call was refused before it began. */
+  declare progress?: RangeProgress;
+
   constructor(readonly code: Code, message: string, options?: { cause?: unknown }) {
     super(message, options);
     this.name = new.target.name;
@@ -76,6 +89,12 @@ export function mayBeIgnored<T>(promise: Promise<T>): Promise<T> {
 
 export const invalid = (message: string, options?: { cause: unknown }): NotAppliedError =>
   new NotAppliedError("INVALID_ARGUMENT", message, options);
+
+/** Returns the error, which now names the item at this position, counted from 1. The position 0 stands for none. */
+export function blaming<E extends HengeError>(error: E, position: number): E {
+  if (position > 0) error.failedItem = position - 1;
+  return error;
+}
 
 export const isRefusal = (error: unknown, code: Code): error is NotAppliedError =>
   error instanceof NotAppliedError && error.code === code;

@@ -68,6 +68,8 @@ export class Latency {
   }
 }
 
+export const isRead = (op: number): boolean => op === Op.GET || op === Op.GET_MANY || op === Op.COUNT_RANGE;
+
 export type Routed = Pick<Request, "op" | "key" | "ifUnchanged" | "sites">;
 
 export class Health {
@@ -86,7 +88,7 @@ export class Health {
    * undefined if the request must go to the key's first owner, however slow that owner is.
    */
   latencyOf({ op, ifUnchanged, sites }: Routed): Latency | undefined {
-    if (op === Op.GET) return this.reads;
+    if (isRead(op)) return this.reads;
     // These requests stay with the first owner. Conditional writes at two owners would compete for the key's lease.
     // Lock requests and writes that wait for other sites are slow at any node, so another node would not help.
     return ifUnchanged || sites > 0 || op === Op.RENEW || op === Op.UNLOCK ? undefined : this.#writes;

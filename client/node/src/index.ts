@@ -5,11 +5,12 @@ export type { Bytes } from "./checks.js";
 export { type Client, connect, createClient } from "./client.js";
 export type { CommandResult, Word } from "./commands.js";
 export { BatchError, type Code, CommandError, ConditionFailedError, ConflictError, HengeError, LockLostError,
-  NotAppliedError, OutcomeUnknownError } from "./errors.js";
+  NotAppliedError, OutcomeUnknownError, type RangeProgress } from "./errors.js";
 export type { Lock } from "./lock.js";
 export type { Facts } from "./messages.js";
 export type * from "./options.js";
 export type { Entry, Item, Leader, Page, Read, Receipt } from "./results.js";
+export type { ItemCondition, TransactItem, TransactReceipt } from "./transact.js";
 export { type Codec, json, type TypedClient, type TypedGetOptions, type TypedRead,
   type TypedUpdater } from "./typed.js";
 export { DELETE, KEEP, type Updater } from "./update.js";

@@ -1,24 +1,62 @@
 // Gets, puts, deletes and their conditions, and batches.
 import * as checks from "./checks.js";
 import { bound, onceConnected, type Work } from "./calls.js";
-import { BatchError, HengeError, invalid, isRefusal, NotAppliedError } from "./errors.js";
-import { Condition as Kind, Op, type Reply, type Request } from "./messages.js";
+import { BatchError, type Code, codeOf, HengeError, invalid, isRefusal, NotAppliedError } from "./errors.js";
+import { Condition as Kind, Item, Op, type Reply, type Request } from "./messages.js";
 import type { Condition, PutOptions, Resolver } from "./options.js";
-import { Call, COVERS_NOTHING, factsOf } from "./request.js";
+import { answersGet, Call, COVERS_NOTHING, factsOf } from "./request.js";
 import { Read, type Receipt } from "./results.js";
 import { Attempts, refused } from "./retry.js";
+import { tagOf } from "./ring.js";
 import { isStrict, type Scope } from "./scope.js";
 import { now } from "./time.js";
 import { resolved } from "./update.js";
 import { EMPTY } from "./wire.js";
 
 const BATCH_WINDOW = 256;
+const SNAPSHOT_KEYS_MAX = 1000;
+// With these codes a node says that it can't read the keys at one instant.
+const NO_SNAPSHOT: readonly Code[] = ["INVALID_ARGUMENT", "NOT_FOUND", "FAILED_PRECONDITION", "UNIMPLEMENTED"];
 const COVERS_NO_VALUE = "this context covers no value: read the key, and pass that context";
 
-export async function get(scope: Scope, key: Buffer, resolver?: Resolver): Promise<Read> {
-  const reply = await new Call(scope, Op.GET, key).send();
+export async function get(scope: Scope, key: Buffer, resolver?: Resolver, deadline?: number): Promise<Read> {
+  const reply = await new Call(scope, Op.GET, key, undefined, deadline).send();
   return new Read(key, resolver && reply.values.length > 1 ? resolved(reply, resolver) : reply, reply.nowMs,
     factsOf(reply));
+}
+
+/** Returns whether a node may be able to read the keys at one instant. Of an unknown bucket, only the node can tell. */
+function mayReadAtOnce(scope: Scope, keys: Buffer[], tag: Buffer): boolean {
+  if (keys.length < 2 || keys.length > SNAPSHOT_KEYS_MAX) return false;
+  const bucket = scope.cluster.ring.bucket(scope.bucket);
+  if (!bucket) return true;
+  return bucket.kind === "typed" && (bucket.home !== undefined || keys.every((key) => tagOf(key).equals(tag)));
+}
+
+/** Reads the keys at one instant where a node can do that, and otherwise one by one. */
+export async function getMany(scope: Scope, keys: Buffer[], resolver?: Resolver): Promise<Read[]> {
+  const [first] = keys, deadline = now() + scope.timeoutMs;
+  if (!first || !mayReadAtOnce(scope, keys, tagOf(first))) return batch(keys, (key) => get(scope, key, resolver));
+  let replies: Reply[];
+  try {
+    const items = keys.map((key) => ({ ...Item.empty(), key }));
+    replies = (await new Call(scope, Op.GET_MANY, first, { items }, deadline).send()).results;
+  } catch (reason) {
+    if (!(reason instanceof HengeError)) throw reason;
+    if (NO_SNAPSHOT.includes(reason.code)) return batch(keys, (key) => get(scope, key, resolver, deadline));
+    throw new BatchError(reason, keys.map(() => ({ status: "rejected", reason })));
+  }
+  const ends = keys.map((key, place) => endOfGet(key, replies[place]));
+  const failure = ends.find((end) => end instanceof HengeError);
+  if (!failure) return ends as Read[];
+  throw new BatchError(failure, ends.map((end) =>
+    end instanceof Read ? { status: "fulfilled", value: end } : { status: "rejected", reason: end }));
+}
+
+function endOfGet(key: Buffer, reply: Reply | undefined): Read | HengeError {
+  if (!reply) return new NotAppliedError("INTERNAL", "the node has sent no result for the key: get it by itself");
+  return answersGet(reply) ? new Read(key, reply, reply.nowMs, factsOf(reply)) :
+    new NotAppliedError(codeOf(reply.code), reply.message);
 }
 
 /** The options of a put or a delete, checked and copied. */

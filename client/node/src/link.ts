@@ -4,7 +4,7 @@ import type { Secrets } from "./credentials.js";
 import { type Channel, dial, failureOf, gone, notSentInTime, unanswered } from "./dialer.js";
 import { isDenial } from "./errors.js";
 import { Health } from "./health.js";
-import { ClientFrame, type Reply, type Request, RingReply, RingRequest, ServerFrame,
+import { ClientFrame, type Item, type Reply, type Request, RingReply, RingRequest, ServerFrame,
   type WatchRequest } from "./messages.js";
 import { type Debt, Pulse } from "./pulse.js";
 import { Failure } from "./retry.js";
@@ -30,7 +30,15 @@ export interface LinkEvents {
   onEnd(link: Link, failure: Failure): void;
 }
 
-export const sizeOf = (of: Request): number => of.key.length + of.value.length + of.context.length + of.expected.length;
+export function sizeOfItems(items: readonly Item[]): number {
+  let bytes = 0;
+  for (const { key, value, ifUnchanged } of items) bytes += key.length + value.length + (ifUnchanged?.length ?? 0);
+  return bytes;
+}
+
+export const sizeOf = ({ key, value, context, expected, items, range }: Request): number =>
+  key.length + value.length + context.length + expected.length + sizeOfItems(items) +
+  (range ? range.start.length + range.end.length + range.cursor.length : 0);
 
 export class Link {
   readonly health = new Health();

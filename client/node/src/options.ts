@@ -24,8 +24,8 @@ export interface Logger {
 }
 
 export type Operation = "get" | "put" | "delete" | "put_if" | "delete_if" | "update" | "touch" | "persist" |
-  "increment" | "get_many" | "put_many" | "delete_many" | "scan" | "range" | "execute" | "lock" | "unlock" |
-  "create_bucket";
+  "increment" | "get_many" | "put_many" | "delete_many" | "transact" | "scan" | "range" | "count_range" |
+  "delete_range" | "execute" | "lock" | "unlock" | "create_bucket";
 
 export interface CallInfo {
   readonly operation: Operation;
@@ -123,6 +123,16 @@ export interface RangeOptions extends CallOptions {
    * Gets the facts of each page that fewer than R owners have answered, before the page's items, and also if it has
    * none. Such a page may lack keys, and show deleted keys or older values.
    */
+  onPartial?: (facts: Facts) => void;
+  /** If true, the items have nothing but their keys. Their `value`, `text` and `values` throw. */
+  keysOnly?: boolean;
+}
+
+/** The options of `countRange` and `deleteRange`. The timeout applies to each step. */
+export interface RangeLoopOptions extends CallOptions, Pick<RangeOptions, "start" | "end"> {
+  /** `error.progress.cursor` of a call with the same prefix and bounds, to go on where that one stopped. */
+  cursor?: Uint8Array;
+  /** Gets the facts of each step that too few owners have answered. Such a step may have missed keys. */
   onPartial?: (facts: Facts) => void;
 }
 

@@ -4,7 +4,7 @@ import * as checks from "./checks.js";
 import { codeOf, NotAppliedError } from "./errors.js";
 import { SUSPECT_PATIENCE_MS } from "./health.js";
 import type { Link } from "./link.js";
-import { Op, QuorumMode, RangeReply, RangeRequest, ScanPageReply, ScanPageRequest } from "./messages.js";
+import { Op, QuorumMode, RangeReply, RangeRequest, ScanEntry, ScanPageReply, ScanPageRequest } from "./messages.js";
 import type { RangeOptions, ScanOptions } from "./options.js";
 import { factsOf } from "./request.js";
 import { Item, type Page } from "./results.js";
@@ -28,7 +28,7 @@ function scanRequest(options: ScanOptions) {
     knowsTypes: true, knowsCollections: true, knowsTablets: true };
 }
 
-function rangeRequest(prefix: checks.Bytes, options: RangeOptions) {
+export function rangeRequest(prefix: checks.Bytes, options: RangeOptions) {
   checks.optional(options.onPartial, "onPartial");
   return { prefix: checks.keyPart(prefix, "prefix"), reverse: options.reverse,
     start: checks.keyPart(options.start ?? EMPTY, "start"), end: checks.keyPart(options.end ?? EMPTY, "end"),
@@ -52,12 +52,15 @@ export function scanPage(options: ScanOptions): Work<Page> {
 
 export function rangePage(prefix: checks.Bytes, options: RangeOptions): Work<Page> {
   const request = rangeRequest(prefix, options), limit = Math.min(limitOf(options, PAGE_KEYS), UINT32_MAX);
-  const { onPartial } = options;
+  const { onPartial } = options, keysOnly = Boolean(options.keysOnly);
   return async (scope) => {
     const mode = scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY;
-    const reply = await fetchPage(scope, RANGE, { ...request, limit, mode }, request.prefix), facts = factsOf(reply);
+    const reply = await fetchPage(scope, RANGE, { ...request, limit, mode, keysOnly }, request.prefix);
+    const facts = factsOf(reply);
     if (facts.partial) onPartial?.(facts);
-    const items = reply.entries.map((entry) => new Item(entry, reply.nowMs, request.cursor, facts));
+    // Nodes before release 0.7 send whole entries, even if only keys are asked for.
+    const entries = keysOnly ? reply.entries.map(({ key }) => ({ ...ScanEntry.empty(), key })) : reply.entries;
+    const items = entries.map((entry) => new Item(entry, reply.nowMs, request.cursor, facts, keysOnly));
     return { items, cursor: reply.cursor, done: reply.done, facts };
   };
 }

@@ -1,9 +1,9 @@
 // Sends one request for one key on a node's request stream, and retries it.
-import { codeOf, ConditionFailedError, type HengeError, isTransient, NotAppliedError,
+import { blaming, codeOf, ConditionFailedError, type HengeError, isTransient, NotAppliedError,
   OutcomeUnknownError } from "./errors.js";
-import { SUSPECT_PATIENCE_MS, VALID_MAX_MS } from "./health.js";
+import { isRead, type Routed, SUSPECT_PATIENCE_MS, VALID_MAX_MS } from "./health.js";
 import { type Link, sizeOf } from "./link.js";
-import { Facts, Op, Outcome, QuorumMode, type Reply, Request } from "./messages.js";
+import { Condition, Facts, Op, Outcome, QuorumMode, type Reply, Request } from "./messages.js";
 import type { Receipt } from "./results.js";
 import { Attempts, budgetUs, Failure, NO_TURN } from "./retry.js";
 import type { Scope } from "./scope.js";
@@ -17,11 +17,17 @@ import { randomBits } from "./wire.js";
 export const COVERS_NOTHING = Buffer.from([0]);
 // So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches.
 const PASSED_ON_MAX = 3;
+// A healthy node works for up to this long on one step of the count or the delete of a range.
+const RANGE_STEP_MS = 250;
 
 type Silence = "silent" | "unsent";
 type Answer = Reply | Failure | Silence;
 
 export const factsOf = (reply: { facts: Facts | undefined }): Facts => reply.facts ?? Facts.empty();
+
+/** Returns whether the reply to a get shows the key, which may be absent. */
+export const answersGet = ({ code, outcome }: Reply): boolean =>
+  code === 0 || (codeOf(code) === "NOT_FOUND" && outcome !== Outcome.NOT_APPLIED);
 
 function verdict(reply: Reply): HengeError {
   const code = codeOf(reply.code);
@@ -37,15 +43,22 @@ export class Call {
   givesWay = false;
   /** Reply.mayRedo of the last attempt that has failed. */
   mayRedo = false;
+  /** Until then a node may still begin an unanswered attempt that could undo later writes. */
+  lateUntil = 0;
   /** The number of attempts with `wantsMajority` that a node has refused. */
   #passedOn = 0;
   readonly #writes: boolean;
+  readonly #route: Routed;
   readonly #begun = now();
 
   constructor(private readonly scope: Scope, op: number, key: Buffer, fields?: Partial<Request>, deadline?: number) {
     const message = this.message = Object.assign(Request.empty(), fields);
     this.attempts = new Attempts(scope, deadline ?? this.#begun + scope.timeoutMs, this.#begun);
-    this.#writes = op !== Op.GET;
+    this.#writes = !isRead(op);
+    // In a versioned bucket, the put of an absent key needs the key's lease, as one with `ifUnchanged` does.
+    const seeksLease = op === Op.SET && message.condition === Condition.ABSENT &&
+      (scope.cluster.ring.bucket(scope.bucket)?.kind ?? "versioned") === "versioned";
+    this.#route = seeksLease ? { op, key, ifUnchanged: true, sites: scope.sites } : message;
     message.op = op;
     message.key = key;
     message.bucket = scope.bucket;
@@ -78,9 +91,9 @@ export class Call {
       for (;;) {
         attempts.throwIfEnded();
         const owners = cluster.ring.owners(message.bucket, message.key);
-        const link = cluster.choose(owners, attempts.tried, message);
+        const link = cluster.choose(owners, attempts.tried, this.#route);
         // A conditional write may ask all nodes, since it would lose its lease on the wrong side.
-        const passedOnMax = message.ifUnchanged ? Math.max(PASSED_ON_MAX, cluster.size - 1) : PASSED_ON_MAX;
+        const passedOnMax = this.#route.ifUnchanged ? Math.max(PASSED_ON_MAX, cluster.size - 1) : PASSED_ON_MAX;
         message.wantsMajority = this.#passedOn < passedOnMax && cluster.hasUntriedOwner(owners, attempts.tried);
         const answer = link ? await this.#ask(link) : cluster.whyNone();
         if (!(answer instanceof Failure)) {
@@ -105,11 +118,13 @@ export class Call {
     const patience =
       attempts.stretched(Math.min(cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity));
     // A write that waits for other sites does not fail over, because another node would have to wait just as long.
-    const until = message.sites ? deadline : Math.min(sent + patience, deadline);
+    let until = message.sites ? deadline : Math.min(sent + patience, deadline);
     let due = until;
     if (message.replace) {
       due = Math.min(due, sent + (attempts.count > 1 ? attempts.stretched(VALID_MAX_MS) :
         health.replaceValidity(sizeOf(message), link.callsInFlight)));
+    } else if (message.range) {
+      until = Math.min(until + RANGE_STEP_MS, deadline);
     }
     message.budgetUs = budgetUs(deadline - sent, roundTrip);
     message.asksOthers = cluster.hasOther(link);
@@ -124,14 +139,15 @@ export class Call {
     const answer = await this.#await(link, sent, until, patience), at = now();
     if (typeof answer === "string") return this.#judgeSilence(link, answer, patience, deadline - sent);
     if (answer instanceof Failure) {
-      const waits = answer.mayHaveRun && this.#mayUndoLaterWrites();
-      return waits ? new Failure(answer.cause, answer.code, answer.message, 0, due - at) : answer;
+      if (!answer.mayHaveRun || !this.#mayUndoLaterWrites()) return answer;
+      this.lateUntil = due;
+      return new Failure(answer.cause, answer.code, answer.message, 0, due - at);
     }
     if (message.replace && !message.sites) health.noteReplace(at - sent);
-    const isAbsent = !this.#writes && codeOf(answer.code) === "NOT_FOUND" && answer.outcome !== Outcome.NOT_APPLIED;
-    if (answer.code !== 0 && !isAbsent) return this.#judge(link, answer);
+    if (answer.code !== 0 && !(message.op === Op.GET && answersGet(answer))) return this.#judge(link, answer);
     health.noteServed(at);
-    health.latencyOf(message)?.note(at - sent, at);
+    // A step takes as long as its range is large, which says nothing about the node.
+    if (!message.range) health.latencyOf(this.#route)?.note(at - sent, at);
     return answer;
   }
 
@@ -176,8 +192,8 @@ export class Call {
 
   #mayUndoLaterWrites(): boolean {
     const { op, replace, bucket } = this.message;
-    if (op === Op.GET || op === Op.RENEW || op === Op.UNLOCK) return false;
-    return replace || op === Op.TOUCH || op === Op.PERSIST ||
+    if (!this.#writes || op === Op.RENEW || op === Op.UNLOCK) return false;
+    return replace || op === Op.TOUCH || op === Op.PERSIST || op === Op.SET || op === Op.DELETE_RANGE ||
       this.scope.cluster.ring.bucket(bucket)?.conflict !== "siblings";
   }
 
@@ -186,10 +202,11 @@ export class Call {
     const isNotApplied = reply.outcome === Outcome.NOT_APPLIED;
     let code = codeOf(reply.code);
     // Two answers also hold for all earlier attempts, and so end the call: an answer of the sequencer (the node that
-    // orders the key's writes), and the answer that the key has changed.
-    if ((this.#writes && facts.needed && (facts.linearizable || facts.typed)) || (code === "ABORTED" && isNotApplied)) {
+    // orders the key's writes), and the answer that the key has changed. But a step of a range consists of many writes.
+    const isBySequencer = this.#writes && facts.needed && (facts.linearizable || facts.typed);
+    if (!message.range && (isBySequencer || (code === "ABORTED" && isNotApplied))) {
       health.noteServed();
-      throw verdict(reply);
+      throw blaming(verdict(reply), reply.failedItem);
     }
     if (this.givesWay && facts.withoutOwner) throw new NotAppliedError(code, reply.message);
     // If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
@@ -209,6 +226,6 @@ export class Call {
       health.noteFailure(cluster.failoverMs);
     }
     if (isRefused && code === "DATA_LOSS") code = "UNAVAILABLE"; // Only this node's copy is damaged.
-    return new Failure(isRefused ? "refused" : "failed", code, reply.message, reply.retryAfterMs);
+    return new Failure(isRefused ? "refused" : "failed", code, reply.message, reply.retryAfterMs, 0, reply.failedItem);
   }
 }

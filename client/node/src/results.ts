@@ -56,6 +56,12 @@ export class Read extends StoredEntry {
   }
 }
 
+// An empty array would look like an absent key. The property is not enumerable, so that the item can still be printed.
+const NO_VALUES = { enumerable: false, get(this: Entry): never {
+  throw new HengeError("FAILED_PRECONDITION",
+    `the range has listed only the key "${this.key.toString()}": get it, or read the range without keysOnly`);
+} };
+
 /** A key of a scan or a range. */
 export class Item extends StoredEntry {
   /** The key's Redis type, in a typed bucket. Keys of types other than string come without a value. */
@@ -65,13 +71,18 @@ export class Item extends StoredEntry {
   /** True if a collection's members are left out, or the value of a string of over 3 MiB. Read them with commands. */
   readonly membersOmitted: boolean;
 
-  /** A scan or a range from `cursor` repeats the page of this item. In a range, `facts` are those of that page. */
-  constructor(entry: ScanEntry, nowMs: number, readonly cursor: Buffer, readonly facts?: Facts) {
+  /**
+   * A scan or a range from `cursor` repeats the page of this item. In a range, `facts` are those of that page.
+   * `isKeyOnly` is true in a range with `keysOnly`, whose items tell no value, type, expiry or context.
+   */
+  constructor(entry: ScanEntry, nowMs: number, readonly cursor: Buffer, readonly facts?: Facts,
+    readonly isKeyOnly = false) {
     super(entry.key, entry, nowMs);
     ({ type: this.type, fields: this.fields, membersOmitted: this.membersOmitted } = entry);
+    if (isKeyOnly) Object.defineProperty(this, "values", NO_VALUES);
   }
 
-  /** As for a get, and undefined for a collection. Throws for a string that is too long for a scan. */
+  /** As for a get, and undefined for a collection. Throws for a string that is too long for a scan, or a mere key. */
   override get value(): Buffer | undefined {
     if (!this.membersOmitted || this.type !== "string") return super.value;
     throw new HengeError("FAILED_PRECONDITION", `the string "${this.key.toString()}" is too long for a scan: test ` +

@@ -1,5 +1,6 @@
 // Whether and when a call tries again. The rules are those of docs/reference/other-languages.md.
-import { type Code, type HengeError, isDenial, isTransient, NotAppliedError, OutcomeUnknownError } from "./errors.js";
+import { blaming, type Code, type HengeError, isDenial, isTransient, NotAppliedError,
+  OutcomeUnknownError } from "./errors.js";
 import { CLOSED } from "./lifetime.js";
 import type { Link } from "./link.js";
 import type { Scope } from "./scope.js";
@@ -22,9 +23,12 @@ type Cause = "unsent" | "refused" | "failed" | "lost" | "silent" | "queued";
 
 /** Why one attempt has failed. */
 export class Failure {
-  /** `validForMs` is how long the node may still begin the write, which could then overwrite later writes. */
+  /**
+   * `validForMs` is how long the node may still begin the write, which could then overwrite later writes. `failedItem`
+   * is that of the node's reply.
+   */
   constructor(readonly cause: Cause, readonly code: Code, readonly message: string, readonly retryAfterMs = 0,
-    readonly validForMs = 0) {}
+    readonly validForMs = 0, readonly failedItem = 0) {}
 
   get mayHaveRun(): boolean {
     return this.cause !== "unsent" && this.cause !== "refused" && this.cause !== "queued";
@@ -206,8 +210,10 @@ export class Attempts {
     const answer = this.#lastAnswer;
     if (failure.cause === "silent" && answer && answer !== this.doubt) message += `; before that: ${answer}`;
     if (this.count > 1) message += ` (tried ${this.count} times)`;
-    if (this.doubt === undefined) return new NotAppliedError(failure.code, message, options);
+    const { code, failedItem } = failure;
+    if (this.doubt === undefined) return blaming(new NotAppliedError(code, message, options), failedItem);
     const before = this.doubt === failure.message ? "" : `${this.doubt}; then: `;
-    return new OutcomeUnknownError(failure.code, `the write may have been applied: ${before}${message}`, options);
+    message = `the write may have been applied: ${before}${message}`;
+    return blaming(new OutcomeUnknownError(code, message, options), failedItem);
   }
 }

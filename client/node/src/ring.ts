@@ -10,13 +10,16 @@ const CRC_TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
+/** Returns the key's hash tag, or the whole key if it has none. */
+export function tagOf(key: Buffer): Buffer {
+  const open = key.indexOf(OPEN), close = open < 0 ? -1 : key.indexOf(CLOSE, open);
+  return close > open + 1 ? key.subarray(open + 1, close) : key;
+}
+
 /** Returns the key's hash slot, from the CRC16 of its hash tag, as docs/internals/FORMAT.md defines it. */
 export function slotOf(key: Buffer): number {
-  const open = key.indexOf(OPEN), close = open < 0 ? -1 : key.indexOf(CLOSE, open);
   let crc = 0;
-  for (const byte of close > open + 1 ? key.subarray(open + 1, close) : key) {
-    crc = ((crc << 8) & 0xffff) ^ (CRC_TABLE[(crc >> 8) ^ byte] ?? 0);
-  }
+  for (const byte of tagOf(key)) crc = ((crc << 8) & 0xffff) ^ (CRC_TABLE[(crc >> 8) ^ byte] ?? 0);
   return crc % PARTITIONS;
 }
 

@@ -2,6 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import { type BucketOptions, type Client, HengeError, json, KEEP, type Lock, type Page,
   type Receipt } from "henge-client";
+import { expanded, loopOverRange, rangeItems, readMany, transact } from "./caller-transactions.js";
 
 const HOUR_MS = 3_600_000;
 
@@ -88,20 +89,25 @@ const CALLS: Partial<Record<string, (order: Order) => unknown>> = {
     written(client.put(key, value, { context: hex(context) })),
   "write-if": ({ client, parts: [key, value, context] }) =>
     written(client.putIf(key, value, { context: hex(context) })),
+  "write-absent": ({ client, parts: [key, value] }) => written(client.putIfAbsent(key, value)),
   "delete-over": ({ client, parts: [key, , context] }) => written(client.delete(key, { context: hex(context) })),
   "touch": ({ client, parts: [key] }) => written(client.touch(key, { ttlMs: HOUR_MS })),
   "persist": ({ client, parts: [key] }) => written(client.persist(key)),
   "put-many": ({ client, parts }) => ended(client.putMany(parts.map((key) => [key, "2"]))),
   "get-many": async ({ client, parts }) => (await client.getMany(parts)).map(({ values }) => values.map(String)),
   "delete-many": ({ client, parts }) => ended(client.deleteMany(parts)),
+  "read-many": ({ client, parts }) => readMany(client, parts),
+  "transact": ({ client, word, parts }) => transact(client, word === "-" ? [] : parts),
+  "range-items": ({ client, parts: [prefix, keysOnly] }) => rangeItems(client, prefix, keysOnly === "1"),
+  "count-range": ({ client, parts }) => loopOverRange(client, "countRange", parts),
+  "delete-range": ({ client, parts }) => loopOverRange(client, "deleteRange", parts),
   "range": ({ client, word }) => keysOf(client.range(word)),
   "scan": ({ client, word }) => keysOf(client.scan({ prefix: word })),
   "range-page": async ({ client, parts: [prefix, cursor, limit] }) =>
     pageOf(await client.rangePage(prefix, { cursor: hex(cursor), limit: Number(limit) })),
   "scan-page": async ({ client, parts: [prefix, cursor] }) =>
     pageOf(await client.scanPage({ prefix, cursor: hex(cursor) })),
-  "command": async ({ client, parts }) =>
-    bytesIn(await client.execute(parts.map((word) => /^\*\d+$/.test(word) ? "x".repeat(Number(word.slice(1))) : word))),
+  "command": async ({ client, parts }) => bytesIn(await client.execute(parts.map(expanded))),
   "lock": async ({ client, parts: [key, ttlMs, value], timeoutMs }) => {
     locks.set(key, await client.lock(key, { ttlMs: Number(ttlMs), waitMs: timeoutMs, value }));
   },

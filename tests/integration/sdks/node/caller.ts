@@ -7,6 +7,7 @@ import { BatchError, type Client, type ClientOptions, CommandError, connect, cre
   type Logger, OutcomeUnknownError } from "henge-client";
 import { call, last } from "./caller-calls.js";
 import { Background, bench } from "./caller-load.js";
+import { resultOfFailure } from "./caller-transactions.js";
 
 const POLL_MS = 10, HOOKED_MAX = 1000;
 // The handles that belong to this program and not to the SDK: the standard streams, and its wait for the SDK's handles
@@ -82,7 +83,10 @@ async function answer(client: Client, line: string): Promise<string | number> {
       return call(client, name, bucket, word, timeoutMs).then((result) => {
         lastResult = result;
         return "ok";
-      }, endingOf);
+      }, (error: unknown) => {
+        lastResult = resultOfFailure(name, error);
+        return endingOf(error);
+      });
   }
 }
 
