@@ -1,4 +1,5 @@
-// Many keys at once, grouped by node, so that the requests to one node fill as few frames as possible.
+// Many keys at once, grouped by node, so that the requests to one node fill as few frames as possible. The gets of a
+// typed bucket become a single call where that reads one instant.
 #include <algorithm>
 #include <atomic>
 #include <string_view>
@@ -7,6 +8,8 @@
 
 #include "client/src/calls/latch.h"
 #include "client/src/impl.h"
+#include "core/base/limits.h"
+#include "core/model/ring/slot.h"
 
 namespace henge {
 inline namespace v0 {
@@ -22,6 +25,24 @@ constexpr size_t kWindow = 2048;
 size_t WindowOf(const ClientOptions& options) { return std::clamp<size_t>(options.in_flight_max / 2, 1, kWindow); }
 
 absl::Status Cancelled() { return absl::CancelledError("the client has ended"); }
+
+// Whether a node may be able to read `keys` at one instant. In a bucket that the client doesn't know, it is worth a
+// try.
+bool MayReadOneInstant(const RingPtr& ring, const std::string& bucket_name, const std::vector<std::string>& keys) {
+  if (keys.size() < 2 || keys.size() > kGetManyKeysMax) return false;
+  const Bucket* bucket = ring == nullptr ? nullptr : ring->state().FindBucket(bucket_name);
+  if (bucket != nullptr && (!bucket->typed || bucket->cache.has_value())) return false;
+  const bool any_tag = bucket == nullptr || bucket->tablets.is_together();
+  const std::string_view tag = HashTag(keys.front());
+  return std::ranges::all_of(
+      keys, [&](const std::string& key) { return CheckKey(key).ok() && (any_tag || HashTag(key) == tag); });
+}
+
+// Whether single gets may succeed after this failure of a read of one instant, or tell each key its own error.
+bool MayGetOneByOne(const absl::Status& status) {
+  return absl::IsInvalidArgument(status) || absl::IsNotFound(status) || absl::IsFailedPrecondition(status) ||
+         absl::IsUnimplemented(status);
+}
 
 struct PutPlan {
   std::vector<size_t> sent;    // items
@@ -103,16 +124,41 @@ class Client::Impl::BatchRun {
 void Client::BatchGetAsync(std::vector<std::string> keys, CallOptions options,
                            std::function<void(std::vector<absl::StatusOr<ReadResult>>)> done) {
   if (!impl_->Begin("get_many", options.bucket, &done, keys.size())) return;
-  using Run = Impl::BatchRun<absl::StatusOr<ReadResult>>;
+  if (!MayReadOneInstant(impl_->engine().topology().view()->ring(), options.bucket, keys)) {
+    const sdk::SteadyTime deadline = impl_->DeadlineOf(options.timeout);
+    return impl_->StartGets(std::move(keys), std::move(options), deadline, std::move(done));
+  }
+  std::vector<TransactItem> items;
+  items.reserve(keys.size());
+  for (std::string& key : keys) items.push_back(TransactItem::Check(std::move(key)));
+  CallPtr call = impl_->NewCallOfItems(ClientOp::kGetMany, std::move(items), options);
+  call->read_done = [weak = impl_->weak_from_this(), asked = call->several.get(), deadline = call->deadline,
+                     options = std::move(options), done = std::move(done)](const absl::StatusOr<ReadResult>& whole) {
+    using Reads = std::vector<absl::StatusOr<ReadResult>>;
+    const size_t count = asked->items.size();
+    if (whole.ok() && asked->answer.reads.size() == count) return done(std::move(asked->answer.reads));
+    if (!whole.ok() && !MayGetOneByOne(whole.status())) return done(Reads(count, whole.status()));
+    const std::shared_ptr<Impl> impl = weak.lock();
+    if (impl == nullptr) return done(Reads(count, Cancelled()));
+    std::vector<std::string> singles;
+    singles.reserve(count);
+    for (TransactItem& item : asked->items) singles.push_back(std::move(item.key));
+    impl->StartGets(std::move(singles), options, deadline, done);
+  };
+  impl_->dispatcher().Start(std::move(call));
+}
+
+void Client::Impl::StartGets(std::vector<std::string> keys, CallOptions options, sdk::SteadyTime deadline,
+                             std::function<void(std::vector<absl::StatusOr<ReadResult>>)> done) {
+  using Run = BatchRun<absl::StatusOr<ReadResult>>;
   std::vector<absl::StatusOr<ReadResult>> results(keys.size(), Cancelled());
-  const sdk::SteadyTime deadline = impl_->DeadlineOf(options.timeout);
   auto make = [keys = std::move(keys), options = std::move(options), deadline](Impl& impl, size_t item, Run* run) {
     CallPtr call = impl.NewCall(ClientOp::kGet, keys[item], options);
     call->deadline = deadline;
     call->read_done = [run, item](absl::StatusOr<ReadResult> read) { run->End(item, std::move(read)); };
     return call;
   };
-  Run::Start(impl_, std::move(results), std::move(make), std::move(done));
+  Run::Start(shared_from_this(), std::move(results), std::move(make), std::move(done));
 }
 
 void Client::BatchPutAsync(std::vector<PutItem> items, CallOptions options,

@@ -66,6 +66,14 @@ CallPtr Client::Impl::NewCall(ClientOp op, std::string_view key, const CallOptio
   return call;
 }
 
+CallPtr Client::Impl::NewCallOfItems(ClientOp op, std::vector<TransactItem> items, const CallOptions& options) {
+  CallPtr call = NewCall(op, items.front().key, options);
+  call->several = std::make_unique<sdk::SeveralKeys>();
+  for (const TransactItem& item : items) call->several->bytes += sdk::BytesOf(item) + sdk::kItemOverheadBytes;
+  call->several->items = std::move(items);
+  return call;
+}
+
 absl::Status Client::Impl::CheckMayBlock() const {
   if (!engine_->InIoThread()) return absl::OkStatus();
   return absl::FailedPreconditionError(

@@ -31,7 +31,9 @@ void Client::PutIfAsync(std::string_view key, std::string_view value, WriteCondi
   if (!impl_->Begin("put_if", options.bucket, &done)) return;
   sdk::CallPtr call = impl_->NewCall(ClientOp::kSet, key, options);
   call->value = value;
-  impl_->dispatcher().Start(WithCondition(std::move(call), std::move(condition), std::move(done)));
+  call = WithCondition(std::move(call), std::move(condition), std::move(done));
+  call->may_be_leased = call->condition == KeyCondition::kAbsent && !impl_->IsSequenced(options);
+  impl_->dispatcher().Start(std::move(call));
 }
 
 void Client::DeleteIfAsync(std::string_view key, WriteCondition condition, CallOptions options,

@@ -6,11 +6,13 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "client/src/calls/call.h"
 #include "client/src/results.h"
 #include "client/src/transport/engine.h"
 #include "henge/client.h"
+#include "henge/range.h"
 
 namespace henge {
 inline namespace v0 {
@@ -19,7 +21,8 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
  public:
   class UpdateRun;  // update.cc
   template <class Result>
-  class BatchRun;  // batch.cc
+  class BatchRun;   // batch.cc
+  class RangeLoop;  // range_loop.cc
 
   explicit Impl(std::shared_ptr<sdk::Engine> engine) : engine_(std::move(engine)) {}
   ~Impl() { engine_->Stop(); }
@@ -56,9 +59,17 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
                      CallOptions options, sdk::WriteDone done);
   // Starts a batch of puts. The ring must be known.
   void StartPuts(std::vector<PutItem> items, CallOptions options, std::function<void(std::vector<WriteResult>)> done);
+  // Starts a get for each key.
+  void StartGets(std::vector<std::string> keys, CallOptions options, sdk::SteadyTime deadline,
+                 std::function<void(std::vector<absl::StatusOr<ReadResult>>)> done);
+  // Begins and starts the count or the delete of a range.
+  void StartRangeLoop(ClientOp op, std::string_view prefix, const RangeLoopOptions& options,
+                      std::function<void(RangeCount)> done);
 
   // A call that still lacks its value, its context and its completion function.
   sdk::CallPtr NewCall(ClientOp op, std::string_view key, const CallOptions& options);
+  // The same for at least one item. The first one's key decides where the call goes.
+  sdk::CallPtr NewCallOfItems(ClientOp op, std::vector<TransactItem> items, const CallOptions& options);
   sdk::SteadyTime DeadlineOf(const std::optional<Millis>& timeout, sdk::SteadyTime now) const;
   sdk::SteadyTime DeadlineOf(const std::optional<Millis>& timeout) const {
     return DeadlineOf(timeout, sdk::SteadyClock::now());

@@ -91,6 +91,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     const RingViewPtr view = topology.view();
     if constexpr (kIsRange) {
       route_.key = request_.prefix();
+      route_.bucket = request_.bucket().empty() ? "default" : request_.bucket();
       chosen = view->Choose(route_, asked_at_);
     }
     if (chosen == nullptr) return topology.AnyNode(denied_by_);

@@ -28,9 +28,22 @@ v1::RangeRequest RangeRequestOf(std::string_view prefix, const RangeOptions& opt
   request.set_limit(static_cast<uint32_t>(std::min<uint64_t>(options.limit, std::numeric_limits<uint32_t>::max())));
   request.set_cursor(options.cursor);
   request.set_bytes_max(options.page_bytes);
+  request.set_keys_only(options.keys_only);
   if (options.quorum.replicas > 0) request.set_quorum(options.quorum.replicas);
   if (options.quorum.strict) request.set_mode(v1::QUORUM_MODE_STRICT);
   return request;
+}
+
+// Keeps only the keys. A node before release 0.7 sends their values, too.
+std::vector<ScanItem> TakeKeys(v1::RangeReply& reply) {
+  std::vector<ScanItem> items;
+  items.reserve(reply.entries_size());
+  for (v1::ScanEntry& entry : *reply.mutable_entries()) {
+    ScanItem& item = items.emplace_back();
+    item.key = std::move(*entry.mutable_key());
+    item.key_only = true;
+  }
+  return items;
 }
 
 }  // namespace
@@ -39,12 +52,13 @@ void ReadRangeAsync(const Client& client, std::string_view prefix, const RangeOp
                     std::function<void(absl::StatusOr<RangePage>)> done) {
   auto& parts = sdk::ClientParts::Of(client);
   if (!parts.Begin("range", options.bucket, &done)) return;
-  auto take = [done = std::move(done)](const absl::Status& status, v1::RangeReply& reply, int attempts) {
+  auto take = [done = std::move(done), keys_only = options.keys_only](const absl::Status& status, v1::RangeReply& reply,
+                                                                      int attempts) {
     if (absl::IsUnimplemented(status)) {
       return done(absl::UnimplementedError("this node is of a release without ranges: upgrade the cluster to 0.6"));
     }
     if (!status.ok()) return done(status);
-    done(RangePage{.items = sdk::TakeItems(reply.mutable_entries(), reply.now_ms()),
+    done(RangePage{.items = keys_only ? TakeKeys(reply) : sdk::TakeItems(reply.mutable_entries(), reply.now_ms()),
                    .cursor = std::move(*reply.mutable_cursor()),
                    .done = reply.done(),
                    .facts = sdk::FactsOf(reply.facts(), attempts)});
@@ -89,7 +103,8 @@ void OrderedRange::Load() {
     if (!page.ok()) return;
     const bool is_weaker =
         page->facts.partial == facts_.partial ? page->facts.primaries < facts_.primaries : page->facts.partial;
-    if (facts_.needed == 0 || is_weaker) facts_ = page->facts;
+    if (!has_page_ || is_weaker) facts_ = page->facts;
+    if (std::exchange(has_page_, true)) facts_.snapshot = false;
     items_ = std::move(page->items);
     next_ = 0;
     left_ -= std::min<uint64_t>(left_, items_.size());

@@ -17,7 +17,7 @@ namespace henge::sdk {
 template <class Result>
 concept BatchResult = std::is_same_v<Result, std::vector<typename Result::value_type>>;
 
-// A WriteResult or a RedisResult.
+// Such as a WriteResult or a RedisResult.
 template <class Result>
 concept ResultWithOutcome = requires(Result result) {
   result.outcome;

@@ -12,8 +12,9 @@
 // any node and follows its changes. Each request goes straight to an owner of its key, over one pipelined stream per
 // node. The client retries what is safe to retry, within the call's deadline. It throws no exceptions.
 //
-// henge/range.h reads the keys under a hash tag in order, and henge/typed.h turns values into a program's types.
-// henge/lock.h has locks and elections, henge/watch.h has watches, and henge/redis.h has the commands of Redis.
+// henge/range.h lists, counts and deletes the keys under a hash tag, and henge/transact.h changes several keys at once.
+// henge/typed.h turns values into a program's types. henge/lock.h has locks and elections, henge/watch.h has watches,
+// and henge/redis.h has the commands of Redis.
 #pragma once
 
 #include <chrono>
@@ -97,6 +98,9 @@ struct Facts {
   uint32_t sites = 0;               // writes with CallOptions::sites: other sites with a durable copy
   bool partial = false;  // a sloppy call saw fewer than R owners: values that only the others hold appear later
   bool leased = false;   // conditional writes: a majority of the owners has let this write alone through
+  // A page of a range, or a batch of gets, in a typed bucket: it shows one instant, with whole transactions and with
+  // each write that was acknowledged before it began.
+  bool snapshot = false;
 };
 
 // The result of a read. `values` has one entry per live sibling, the newest first: none if the key is absent or
@@ -137,7 +141,8 @@ struct WriteResult {
   bool ok() const { return status.ok(); }
 };
 
-// The condition of a write. Unchanged() is for all kinds of bucket; versioned ones serve no other.
+// The condition of a write. Unchanged(), and Absent() for a put, are for all kinds of bucket. Versioned ones serve no
+// other.
 struct WriteCondition {
   static WriteCondition Absent() { return {}; }
   // From a read or a write of the key. A key without a value has version 0.
@@ -252,6 +257,8 @@ struct ScanItem {
   // The item has none of the collection's members: read them with Redis commands, which may find that none is left. Set
   // for a hash of over 3 MiB, and for all other collections. Also set for a string of over 3 MiB, which has no value.
   bool members_omitted = false;
+  // The item is from a range with RangeOptions::keys_only. The key has a value, but all other fields are empty.
+  bool key_only = false;
 
   // As in ReadResult.
   Expiry expires_at(size_t value = 0) const { return value < expiries.size() ? expiries[value] : std::nullopt; }
@@ -356,7 +363,8 @@ class Client {
 
   // Each item has its own result, in the order of the arguments. All are under way at once. Of several puts of one key
   // without a context only the last is sent, and all of them get its result. With contexts, or if they are blind, they
-  // may leave siblings.
+  // may leave siblings. In a typed bucket, up to 1,000 gets read one instant (Facts::snapshot) if their keys have one
+  // hash tag, or if the bucket is a together one.
   std::vector<absl::StatusOr<ReadResult>> BatchGet(const std::vector<std::string>& keys, CallOptions options = {});
   std::vector<WriteResult> BatchPut(std::vector<PutItem> items, CallOptions options = {});
   std::future<std::vector<absl::StatusOr<ReadResult>>> BatchGetFuture(std::vector<std::string> keys,

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "client/src/calls/several_keys.h"
 #include "client/src/calls/steady_time.h"
 #include "core/base/ids.h"
 #include "core/model/messages/client_op.h"
@@ -44,6 +45,7 @@ struct Call {
   bool may_give_way = false;
   bool needs_only_ring = false;  // of a read: it is never sent, and succeeds once the client knows the ring
   bool if_unchanged = false;     // of a mutation: only if the context covers all versions
+  bool may_be_leased = false;    // of a put of an absent key: its bucket is not known to have a sequencer
   bool needs_context = false;    // the user's condition names one
   bool replace = false;          // of a put or a delete: the node replaces all that the key holds (P50)
   uint32_t sites = 0;            // of a mutation: other sites that the reply waits for
@@ -58,6 +60,8 @@ struct Call {
   std::string expected;
   int64_t delta = 0;
   uint64_t holder = 0;
+
+  std::unique_ptr<SeveralKeys> several;  // null unless the operation has items, or is of a range
 
   SteadyTime started;
   SteadyTime deadline;
@@ -84,7 +88,11 @@ struct Call {
 
   bool is_mutation() const { return IsMutation(op); }
   bool replaces_all() const { return ReplacesAll(op, replace, !context.empty()); }
-  size_t bytes() const { return key.size() + value.size() + context.size() + expected.size(); }
+  // Whether a node takes the key's lease for it (P43).
+  bool takes_lease() const { return if_unchanged || may_be_leased; }
+  size_t bytes() const {
+    return key.size() + value.size() + context.size() + expected.size() + (several == nullptr ? 0 : several->bytes);
+  }
   // Its weight in a SendWindow: its bytes, and an allowance for the work that every call makes.
   size_t weight() const { return bytes() + 1024; }
 };

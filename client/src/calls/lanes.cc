@@ -93,7 +93,7 @@ void Lanes::TakeWaiting(absl::FunctionRef<bool(const Call&)> leaves, std::vector
 }
 
 Lane* Lanes::FindBusy(const Call& call) {
-  if (!call.if_unchanged) return nullptr;
+  if (!call.takes_lease()) return nullptr;
   for (BusyKey& busy : busy_keys_) {
     if (busy.key == call.key && busy.bucket == call.bucket) return &busy.lane;
   }
@@ -102,7 +102,7 @@ Lane* Lanes::FindBusy(const Call& call) {
 
 Lane& Lanes::LaneOfBusyKey(const Call& call) {
   if (Lane* const known = FindBusy(call)) return *known;
-  if (!call.if_unchanged || busy_keys_.size() == kBusyKeysMax) return *call.lane;
+  if (!call.takes_lease() || busy_keys_.size() == kBusyKeysMax) return *call.lane;
   BusyKey& added = busy_keys_.emplace_back();
   added.bucket = call.bucket;
   added.key = call.key;

@@ -20,22 +20,63 @@ absl::Status TooLong(std::string_view what, size_t bytes, size_t bytes_max, std:
                                                  " are allowed: ", AbslText(advice)));
 }
 
+// `may_cover_nothing`: the write then replaces nothing. `is_condition`: the user's condition names the context.
+absl::Status CheckContext(const std::string& context, bool may_cover_nothing, bool is_condition) {
+  if (context.size() > kContextBytesMax) {
+    return TooLong("context", context.size(), kContextBytesMax, "pass on what a read of this key returned");
+  }
+  if (context == kCoversNothing && !may_cover_nothing) {
+    return absl::InvalidArgumentError(
+        "the context of this result covers no value: read the key, and pass that context");
+  }
+  if (is_condition && context.empty()) {
+    return absl::InvalidArgumentError("the condition has an empty context: pass that of a read of this key");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckSignedTtl(int64_t ttl_ms, bool is_of_touch) {
+  if (ttl_ms >= 0) return CheckTtl(static_cast<uint64_t>(ttl_ms));
+  return absl::OutOfRangeError(is_of_touch ? "the touch's TTL is negative: say how long the values last from now on"
+                                           : "the value's TTL is negative: give how long it lasts, or 0 for never");
+}
+
+void FillSeveralKeys(const SeveralKeys& keys, v1::Request* request) {
+  static_assert(static_cast<int>(TransactItem::Kind::kIncrement) == v1::Item::KIND_INCREMENT);
+  for (const TransactItem& item : keys.items) {
+    v1::Item* const wire = request->add_items();
+    wire->set_kind(static_cast<v1::Item::Kind>(item.kind));
+    wire->set_key(item.key);
+    if (!item.value.empty()) wire->set_value(item.value);
+    wire->set_delta(item.delta);
+    if (item.ttl.has_value()) wire->set_ttl_ms(static_cast<uint64_t>(item.ttl->count()));
+    wire->set_if_absent(item.if_absent);
+    if (item.if_unchanged.has_value()) wire->set_if_unchanged(*item.if_unchanged);
+  }
+  if (!keys.items.empty()) return;
+  v1::RangeBounds* const bounds = request->mutable_range();
+  bounds->set_start(keys.start);
+  bounds->set_end(keys.end);
+  bounds->set_cursor(keys.cursor);
+}
+
 }  // namespace
+
+absl::Status CheckItem(const TransactItem& item) {
+  HENGE_RETURN_IF_ERROR(CheckKey(item.key));
+  HENGE_RETURN_IF_ERROR(CheckValue(item.value));
+  if (item.if_unchanged.has_value()) {
+    HENGE_RETURN_IF_ERROR(CheckContext(*item.if_unchanged, /*may_cover_nothing=*/false, /*is_condition=*/true));
+  }
+  return CheckSignedTtl(item.ttl.value_or(Millis(0)).count(), /*is_of_touch=*/false);
+}
 
 absl::Status CheckCall(const Call& call) {
   HENGE_RETURN_IF_ERROR(CheckKey(call.key));
   HENGE_RETURN_IF_ERROR(CheckValue(call.value));
   HENGE_RETURN_IF_ERROR(CheckValue(call.expected));
-  if (call.context.size() > kContextBytesMax) {
-    return TooLong("context", call.context.size(), kContextBytesMax, "pass on what a read of this key returned");
-  }
-  if (call.context == kCoversNothing && (call.op != ClientOp::kPut || call.if_unchanged)) {
-    return absl::InvalidArgumentError(
-        "the context of this result covers no value: read the key, and pass that context");
-  }
-  if (call.needs_context && call.context.empty()) {
-    return absl::InvalidArgumentError("the condition has an empty context: pass that of a read of this key");
-  }
+  const bool may_cover_nothing = call.op == ClientOp::kPut && !call.if_unchanged;
+  HENGE_RETURN_IF_ERROR(CheckContext(call.context, may_cover_nothing, call.needs_context));
   if (call.bucket.size() > kBucketNameBytesMax) {
     return TooLong("bucket name", call.bucket.size(), kBucketNameBytesMax, "no bucket has such a name");
   }
@@ -43,12 +84,7 @@ absl::Status CheckCall(const Call& call) {
     return absl::OutOfRangeError("the value's expiry has passed, in 1970 or before: give a later time, or a TTL");
   }
   HENGE_RETURN_IF_ERROR(CheckExpiresAt(call.expires_at_ms));
-  if (call.ttl_ms.value_or(0) < 0) {
-    return absl::OutOfRangeError(call.op == ClientOp::kTouch
-                                     ? "the touch's TTL is negative: say how long the values last from now on"
-                                     : "the value's TTL is negative: give how long it lasts, or 0 for never");
-  }
-  return CheckTtl(static_cast<uint64_t>(call.ttl_ms.value_or(0)));
+  return CheckSignedTtl(call.ttl_ms.value_or(0), call.op == ClientOp::kTouch);
 }
 
 void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
@@ -79,6 +115,7 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
     request->set_delta(call.delta);
     request->set_holder(call.holder);
   }
+  if (call.several != nullptr) FillSeveralKeys(*call.several, request);
   if (call.quorum.replicas != 0) request->set_quorum(call.quorum.replicas);
   if (call.quorum.strict) request->set_mode(v1::QUORUM_MODE_STRICT);
   request->set_asks_others(call.asks_others);
@@ -90,6 +127,12 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
 absl::Status StatusOf(uint32_t code, const std::string& message) {
   if (code == 0) return absl::OkStatus();
   return absl::Status(code <= kCodeMax ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown, message);
+}
+
+bool IsOfAbsentKey(const v1::Reply& reply) {
+  // With that outcome the bucket is missing.
+  return reply.code() == static_cast<uint32_t>(absl::StatusCode::kNotFound) &&
+         reply.outcome() != v1::OUTCOME_NOT_APPLIED;
 }
 
 bool IsOutOfRoom(const v1::Reply& reply) {
@@ -142,6 +185,7 @@ Facts FactsOf(const v1::Facts& wire, int attempts) {
   facts.sites = wire.sites();
   facts.partial = wire.partial();
   facts.leased = wire.leased();
+  facts.snapshot = wire.snapshot();
   return facts;
 }
 
@@ -168,6 +212,27 @@ WriteResult TakeWriteResult(v1::Reply& reply, int attempts) {
   if (reply.values_size() > 0) result.present = std::move(*reply.mutable_values(0));
   result.facts = FactsOf(reply.facts(), attempts);
   return result;
+}
+
+SeveralKeys::Answer TakeAnswer(const Call& call, v1::Reply& reply) {
+  SeveralKeys::Answer answer;
+  answer.code = StatusOf(reply).code();
+  if (reply.failed_item() > 0 && reply.failed_item() <= call.several->items.size()) {
+    answer.failed_item = reply.failed_item() - 1;
+  }
+  for (v1::Reply& result : *reply.mutable_results()) {
+    if (call.is_mutation()) {
+      answer.written.push_back({.context = std::move(*result.mutable_context()), .number = result.number()});
+    } else if (result.code() == 0 || IsOfAbsentKey(result)) {
+      answer.reads.emplace_back(TakeReadResult(result, call.attempts));
+    } else {
+      answer.reads.emplace_back(StatusOf(result));
+    }
+  }
+  answer.count = static_cast<uint64_t>(std::max<int64_t>(reply.number(), 0));
+  answer.cursor = std::move(*reply.mutable_cursor());
+  answer.done = reply.done();
+  return answer;
 }
 
 }  // namespace henge::sdk

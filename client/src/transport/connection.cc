@@ -38,10 +38,7 @@ constexpr SteadyDuration kWaitingLook = std::chrono::milliseconds(20);
 constexpr SteadyDuration kLateAnswerTime = std::chrono::milliseconds(200);
 
 // A refusal may come at once from a slow node, and a failure late from a quick one.
-bool WasServed(const v1::Reply& reply) {
-  const bool is_absent = reply.code() == static_cast<uint32_t>(absl::StatusCode::kNotFound);
-  return reply.code() == 0 || (is_absent && reply.outcome() != v1::OUTCOME_NOT_APPLIED);
-}
+bool WasServed(const v1::Reply& reply) { return reply.code() == 0 || IsOfAbsentKey(reply); }
 
 }  // namespace
 
@@ -166,6 +163,8 @@ bool Connection::Send(CallPtr& call, SteadyTime now, When when) {
 }
 
 SteadyTime Connection::ValidUntil(const Call& call, SteadyTime now, SteadyTime due) const {
+  // A step of a range that began later would still be deleting while another node takes it over.
+  if (IsRangeOp(call.op) && due < call.deadline) return due - kRangeStepTime;
   if (!call.replace) return due;
   const SteadyDuration longest =
       BackoffAfter(call.moves, SteadyDuration(RetryPolicy().patience), kPatienceDoublingsMax);

@@ -50,7 +50,8 @@ SteadyDuration Connection::Patience(const Call& call) const {
   if (patience_ == SteadyDuration::max() || call.sites > 0) return SteadyDuration::max();
   const SteadyDuration first =
       struck_.load(std::memory_order_relaxed) ? std::min(patience_, kTrialPatience + round_trip()) : patience_;
-  return BackoffAfter(call.moves, first, kPatienceDoublingsMax);
+  const SteadyDuration work = IsRangeOp(call.op) ? kRangeStepTime : SteadyDuration::zero();
+  return BackoffAfter(call.moves, first, kPatienceDoublingsMax) + work;
 }
 
 bool Connection::Useless(SteadyTime now, SteadyDuration patience) const {
@@ -173,7 +174,8 @@ void Connection::NoteBack() {
 
 RecentLatency* Connection::LatencyOf(const Call& call) {
   // Conditional writes at two owners would compete for the key's lease. Locks and other sites make a quick node wait.
-  if (call.if_unchanged || call.sites > 0 || IsLockOp(call.op)) return nullptr;
+  // So does a step of a range, which takes as long as it may.
+  if (call.takes_lease() || call.sites > 0 || IsLockOp(call.op) || IsRangeOp(call.op)) return nullptr;
   return call.is_mutation() ? &write_latency_ : &read_latency_;
 }
 

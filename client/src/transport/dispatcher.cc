@@ -18,7 +18,7 @@ constexpr SteadyDuration kQuotaPause = std::chrono::milliseconds(50);
 // reaches. A conditional write may ask them all, since it would lose its lease on the wrong side.
 int PassedOnMax(const Call& call, size_t nodes) {
   constexpr int kUsualMax = 3;
-  return call.if_unchanged ? std::max(kUsualMax, static_cast<int>(nodes) - 1) : kUsualMax;
+  return call.takes_lease() ? std::max(kUsualMax, static_cast<int>(nodes) - 1) : kUsualMax;
 }
 
 absl::Status Cancelled() { return absl::CancelledError("the client was closed while the call was in flight"); }
@@ -74,6 +74,12 @@ bool MayUndoLaterWrites(const Call& call, const RingPtr& ring) {
   const ConflictPolicy conflict =
       bucket == nullptr || bucket->typed ? ConflictPolicy::kLastWriterWins : bucket->conflict;
   return UndoesLaterWrites(call.op, call.replaces_all(), conflict);
+}
+
+// Such a verdict speaks for all attempts. A step of a range has none, since it consists of many jobs.
+bool IsSequencersVerdict(const Call& call, const v1::Reply& reply) {
+  const v1::Facts& facts = reply.facts();
+  return call.is_mutation() && !IsRangeOp(call.op) && (facts.linearizable() || facts.typed()) && facts.needed() > 0;
 }
 
 // Returns the result of a write that has succeeded.
@@ -233,10 +239,8 @@ void Dispatcher::Again(IoLoop& loop, CallPtr call) {
 }
 
 void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
-  // An absent key is an answer like any other, and its context matters.
-  const bool absent = !call->is_mutation() && StatusOf(reply).code() == absl::StatusCode::kNotFound &&
-                      reply.outcome() != v1::OUTCOME_NOT_APPLIED;  // else the bucket is missing
-  if (reply.code() == 0 || absent) {
+  if (call->several != nullptr) call->several->answer = TakeAnswer(*call, reply);
+  if (reply.code() == 0 || (call->op == ClientOp::kGet && IsOfAbsentKey(reply))) {
     // A retry that succeeds pays for two: once the cluster serves again, the calls that wait follow quickly.
     quota_.Refund(1 + 2 * call->tokens);
     from.NoteSuccess();
@@ -250,8 +254,7 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
     }
     return;
   }
-  // A sequencer's verdict speaks for all attempts.
-  if (call->is_mutation() && (reply.facts().linearizable() || reply.facts().typed()) && reply.facts().needed() > 0) {
+  if (IsSequencersVerdict(*call, reply)) {
     from.NoteSuccess();
     Release(*call);
     return call->write_done(TakeWriteResult(reply, call->attempts));

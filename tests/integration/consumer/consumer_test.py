@@ -92,7 +92,8 @@ class ConsumerTest(unittest.TestCase):
     def test_only_the_public_headers_and_the_protocol_are_installed(self):
         found = sorted(os.listdir(os.path.join(self.prefix, "include", "henge")))
         self.assertEqual(found, ["admin.h", "backups.h", "cache.h", "client.h", "conversion.h", "diagnosis.h", "lock.h",
-                                 "losses.h", "range.h", "redis.h", "sites.h", "tls.h", "typed.h", "v1", "watch.h"])
+                                 "losses.h", "range.h", "redis.h", "sites.h", "tls.h", "transact.h", "typed.h", "v1",
+                                 "watch.h"])
         protocol = sorted(os.listdir(os.path.join(self.prefix, "include", "henge", "v1")))
         self.assertEqual(protocol, ["admin.proto", "client.proto"])
         self.assertEqual(os.listdir(os.path.join(self.prefix, "include")), ["henge"])

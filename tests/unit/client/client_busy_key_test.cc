@@ -81,5 +81,14 @@ TEST_F(ClientBusyKeyTest, ARefusedWriteComesBackToTheSameNode) {
   EXPECT_EQ(RequestsElsewhere(), elsewhere_);
 }
 
+TEST_F(ClientBusyKeyTest, APutOfAnAbsentKeyIsSuchAWriteInAVersionedBucket) {
+  std::atomic<int> writes{0};
+  node().OnRequest([&writes](const v1::Request&) { return ++writes <= 2 ? BusyKey(/*retry_after_ms=*/1) : Ok(); });
+  EXPECT_TRUE(client_.PutIf(KeyOfNode("new"), "v", WriteCondition::Absent()).ok());
+  EXPECT_EQ(RequestsElsewhere(), elsewhere_);
+  const v1::Request last = node().requests().back();
+  EXPECT_TRUE(last.op() == v1::OP_SET && last.condition() == v1::CONDITION_ABSENT && !last.if_unchanged());
+}
+
 }  // namespace client_busy_key_test
 }  // namespace henge

@@ -55,6 +55,17 @@ class FakeNode::KvService final : public v1::Kv::Service {
     return grpc::Status::OK;
   }
 
+  grpc::Status Range(grpc::ServerContext*, const v1::RangeRequest* request, v1::RangeReply* reply) override {
+    RangeHandler handler;
+    {
+      std::lock_guard lock(node_.mutex_);
+      handler = node_.range_handler_;
+    }
+    if (!handler) return {grpc::StatusCode::UNIMPLEMENTED, ""};
+    *reply = handler(*request);
+    return grpc::Status::OK;
+  }
+
   grpc::Status Execute(grpc::ServerContext*, const v1::ExecuteRequest* request, v1::ExecuteReply* reply) override {
     ExecuteHandler handler;
     {
@@ -270,6 +281,11 @@ void FakeNode::OnExecute(ExecuteHandler handler) {
 void FakeNode::OnScan(ScanHandler handler) {
   std::lock_guard lock(mutex_);
   scan_handler_ = std::move(handler);
+}
+
+void FakeNode::OnRange(RangeHandler handler) {
+  std::lock_guard lock(mutex_);
+  range_handler_ = std::move(handler);
 }
 
 void FakeNode::SetState(const ClusterState& state) {

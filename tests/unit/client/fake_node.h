@@ -34,6 +34,9 @@ class FakeNode {
 
   void OnRequest(Handler handler);
   void OnScan(ScanHandler handler);
+  // Without a handler the node is one of a release without ranges.
+  using RangeHandler = std::function<v1::RangeReply(const v1::RangeRequest&)>;
+  void OnRange(RangeHandler handler);
   // Without a value the call is cut off.
   using ExecuteHandler = std::function<std::optional<v1::ExecuteReply>(const v1::ExecuteRequest&)>;
   void OnExecute(ExecuteHandler handler);
@@ -103,6 +106,7 @@ class FakeNode {
   std::condition_variable changed_;
   Handler handler_;
   ScanHandler scan_handler_;
+  RangeHandler range_handler_;
   ExecuteHandler execute_handler_;
   BucketHandler bucket_handler_;
   BootstrapHandler bootstrap_handler_;

@@ -105,6 +105,7 @@ std::string Caller::Answer(const Line& line) {
 }
 
 Ending Caller::Call(const Line& line) {
+  if (std::optional<Ending> ending = CallOnSeveralKeys(client_, line)) return *std::move(ending);
   if (std::optional<Ending> ending = CallOnKeys(client_, line)) return *std::move(ending);
   if (line.call == "lock" || line.call == "campaign") return TakeLock(line);
   if (line.call == "watch") return BeginWatch(line);

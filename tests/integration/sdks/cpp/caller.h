@@ -62,6 +62,9 @@ class Reports {
 
 // Returns nullopt if the call is not one on keys.
 std::optional<Ending> CallOnKeys(Client& client, const Line& line);
+// The same for transactions, and for what tells more of ranges and batches than their keys.
+std::optional<Ending> CallOnSeveralKeys(Client& client, const Line& line);
+void BeginTransaction(Client& client, const Line& line, const std::function<void(Ending)>& done);
 // Begins one of the calls of the line `many`, except for a lock.
 void Begin(Client& client, const Line& line, const std::function<void(Ending)>& done);
 

@@ -87,6 +87,7 @@ std::optional<WriteResult> Write(Client& client, const Line& line) {
   if (call == "persist") return client.Persist(key, options);
   if (call == "write") return client.Put(key, line.Part(1), {}, options);
   if (call == "put-if-absent") return client.PutIf(key, "2", WriteCondition::Absent(), options);
+  if (call == "write-absent") return client.PutIf(key, line.Part(1), WriteCondition::Absent(), options);
   if (call == "touch") {
     options.ttl = std::chrono::hours(1);
     return client.Touch(key, options);
@@ -213,6 +214,7 @@ void Begin(Client& client, const Line& line, const std::function<void(Ending)>& 
   if (line.call == "put") return client.PutAsync(line.word, "2", {}, line.options, end);
   if (line.call == "get") return client.GetAsync(line.word, line.options, end_read);
   if (line.call == "append") return client.UpdateAsync(line.word, AppendPlus, nullptr, line.options, end);
+  if (line.call == "transact") return BeginTransaction(client, line, done);
   if (line.call == "command") return RedisOf(client, line).ExecuteBatchAsync({{WordsOf(line)}}, end);
   ReadRangeAsync(client, line.word, {.bucket = line.options.bucket, .timeout = line.options.timeout}, end_read);
 }
