@@ -292,6 +292,7 @@ void DeclareCommands(CLI::App& app, Action& chosen) {
   DeclareKeyCommands(app, chosen);
   DeclareManyKeysCommands(app, chosen);
   DeclareIncrCommand(app, chosen);
+  DeclareTransactCommand(app, chosen);
   DeclareRedisCommand(app, chosen);
   DeclareScanCommand(app, chosen);
   DeclareRangeCommand(app, chosen);

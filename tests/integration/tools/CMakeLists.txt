@@ -10,6 +10,8 @@ add_test(NAME tools.coordination COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURREN
 set_tests_properties(tools.coordination PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.typed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/typed_test.py)
 set_tests_properties(tools.typed PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+add_test(NAME tools.transactions COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/transactions_test.py)
+set_tests_properties(tools.transactions PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.sites COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py)
 set_tests_properties(tools.sites PROPERTIES LABELS cluster TIMEOUT 300 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.copies COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/copies_test.py)

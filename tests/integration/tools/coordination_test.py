@@ -58,7 +58,7 @@ class CommandsTest(unittest.TestCase):
                                   (["-b", "b", "lock", "k", "--ttl", "0", "--", "true"], "--ttl: .* above 0"),
                                   (["-b", "b", "incr", "k", "--by", "1.5"], "whole number"),
                                   (["lock", "k", "--", "true"], "--kind linearizable"),
-                                  (["put", "k", "v", "--if-absent"], "--kind linearizable"),
+                                  (["put", "k", "v", "--if-value", "v"], "--kind linearizable"),
                                   (["bucket", "create", "c", "--kind", "linearizable", "--conflict", "lww"],
                                    "conflict"),
                                   (["bucket", "set", "b", "--mode", "sloppy"], "linearizable"),

@@ -10,11 +10,12 @@ namespace henge::cli {
 void DeclareKeyCommands(CLI::App& app, Action& chosen);       // put, get, delete
 void DeclareManyKeysCommands(CLI::App& app, Action& chosen);  // mget, mdelete
 void DeclareIncrCommand(CLI::App& app, Action& chosen);
+void DeclareTransactCommand(CLI::App& app, Action& chosen);
 void DeclareRedisCommand(CLI::App& app, Action& chosen);
 void DeclareLockCommands(CLI::App& app, Action& chosen);  // lock, elect
 void DeclareWatchCommand(CLI::App& app, Action& chosen);
 void DeclareScanCommand(CLI::App& app, Action& chosen);
-void DeclareRangeCommand(CLI::App& app, Action& chosen);
+void DeclareRangeCommand(CLI::App& app, Action& chosen);  // range, delete-range
 void DeclareImportCommand(CLI::App& app, Action& chosen);
 void DeclareExportCommand(CLI::App& app, Action& chosen);
 void DeclareVerifyCommand(CLI::App& app, Action& chosen);

@@ -28,7 +28,7 @@ void AddConditionFlags(CLI::App& command, ConditionFlags& flags, bool with_absen
                                      "Only if the key has this value; linearizable buckets")
                                  ->excludes(context, version);
   if (!with_absent) return;
-  command.add_flag("--if-absent", flags.absent, "Only if the key has no value; linearizable buckets")
+  command.add_flag("--if-absent", flags.absent, "Only if the key has no value")
       ->excludes(context, version, value, command.get_option("--blind"));
   version->excludes(command.get_option("--blind"));
   value->excludes(command.get_option("--blind"));

@@ -5,10 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
-#include "core/base/quantity.h"
-#include "core/model/ring/site_map.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/keys/condition_flags.h"
+#include "tools/cli/keys/write_report.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 
@@ -47,21 +46,6 @@ absl::StatusOr<std::string> DecodeContext(const std::string& text) {
   return absl::InvalidArgumentError("--context is not base64: pass on the \"context\" that 'henge get -o json' prints");
 }
 
-std::string Copies(const Facts& facts) {
-  std::string text = absl::StrCat(facts.durable, facts.durable == 1 ? " durable copy" : " durable copies");
-  if (facts.fallbacks > 0) absl::StrAppend(&text, ", ", facts.fallbacks, " of them on fallbacks");
-  return text;
-}
-
-std::string OtherSites(uint32_t count) { return absl::StrCat(count, count == 1 ? " other site" : " other sites"); }
-
-void AddSitesFlag(CLI::App& command, uint32_t& sites) {
-  command.add_option("--sites", sites, "In a shared bucket: wait until so many other sites have the write")
-      ->type_name("N")
-      ->transform(CLI::Validator(ReadWholeNumber, ""))
-      ->check(CLI::Range(size_t{0}, kSitesMax - 1));
-}
-
 // `sites`: the other sites that the write should have reached.
 // `conditional`: the write had a condition.
 ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult& result, uint32_t sites = 0,
@@ -79,8 +63,7 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
     return code;
   }
   if (context.output() == Output::kTable) {
-    context.out() << "ok: " << Copies(result.facts);
-    if (sites > 0) context.out() << ", and at " << OtherSites(result.facts.sites);
+    context.out() << "ok: " << CopiesOfWrite(result.facts, sites);
     context.out() << (result.facts.linearizable ? absl::StrCat(", version ", result.version) : "") << '\n';
   }
   if (result.blind) {
@@ -99,12 +82,7 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
     context.Say(absl::StrCat("the key now has ", result.siblings,
                              " concurrent versions; a put without --blind and --context replaces them all"));
   }
-  if (result.facts.sites >= sites) return ExitCode::kOk;
-  context.Say(absl::StrCat(
-      "the write is done at this site, but has reached ", result.facts.sites, " of the ", OtherSites(sites),
-      " that --sites asks for. If the bucket is shared, it is still on its way: 'henge site status' "
-      "shows the links. Don't write it again; give a longer --timeout next time"));
-  return ExitCode::kUnavailable;
+  return CheckSitesOfWrite(context, result.facts, sites);
 }
 
 // One byte more than a value may have, so that a longer one is refused and not cut.

@@ -17,6 +17,8 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/slot.h"
+#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/formats/export_line.h"
 #include "tools/cli/formats/text_lines.h"
@@ -203,6 +205,31 @@ void ShowRead(Context& context, Output output, const std::string& key, const Rea
   }
 }
 
+// Whether the SDK reads `keys` at one instant if it gets them in one batch.
+bool MayBeOfOneInstant(Context& context, const std::vector<std::string>& keys) {
+  if (keys.size() > kGetManyKeysMax) return false;
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  const Bucket* bucket = ring.ok() ? ring->state().FindBucket(context.flags().bucket) : nullptr;
+  if (bucket == nullptr || !bucket->typed || bucket->cache.has_value()) return false;
+  return bucket->tablets.is_together() ||
+         std::ranges::all_of(keys, [&](const std::string& key) { return HashTag(key) == HashTag(keys.front()); });
+}
+
+std::vector<absl::StatusOr<ReadResult>> ReadKeyList(Context& context, Client& client,
+                                                    const std::vector<std::string>& keys, const CallOptions& options) {
+  using Read = absl::StatusOr<ReadResult>;
+  // Fewer keys make one batch in any case.
+  if (keys.size() > kFirstBatchKeys && MayBeOfOneInstant(context, keys)) {
+    std::vector<Read> reads = client.BatchGet(keys, options);
+    // Values that are too large for one instant are read one by one, and may need more time than one batch has.
+    const auto is_of_cluster = [](const Read& read) { return IsOfCluster(read.status()); };
+    if (NothingWorks(reads) || std::ranges::none_of(reads, is_of_cluster)) return reads;
+  }
+  return AskOnceEach<Read>(keys, [&](std::span<const std::string> batch) {
+    return Batch<Read>{client.BatchGet(std::vector<std::string>(batch.begin(), batch.end()), options)};
+  });
+}
+
 ExitCode GetMany(Context& context, const std::vector<std::string>& arguments) {
   KeyList list(context, arguments);
   auto keys = list.Next();
@@ -216,10 +243,7 @@ ExitCode GetMany(Context& context, const std::vector<std::string>& arguments) {
   Failures failures;
   size_t count = 0;
   for (; keys.ok() && !keys->empty() && context.terminal().out; keys = list.Next()) {
-    const auto reads = AskOnceEach<absl::StatusOr<ReadResult>>(*keys, [&](std::span<const std::string> batch) {
-      return Batch<absl::StatusOr<ReadResult>>{
-          client->BatchGet(std::vector<std::string>(batch.begin(), batch.end()), options)};
-    });
+    const auto reads = ReadKeyList(context, *client, *keys, options);
     for (size_t i = 0; i < keys->size(); ++i, ++count) {
       const std::string& key = (*keys)[i];
       if (reads[i].ok()) ShowRead(context, output, key, *reads[i], table, failures);
@@ -313,6 +337,9 @@ void DeclareManyKeysCommands(CLI::App& app, Action& chosen) {
   auto wanted = std::make_shared<std::vector<std::string>>();
   CLI::App* get = app.add_subcommand("mget", "Read several keys; prints lines for 'import --format tsv' to a pipe");
   AddKeys(*get, *wanted);
+  get->footer(
+      "In a typed bucket, up to 1,000 keys are read at one instant if they have one hash tag, or if the bucket is a\n"
+      "together one. With -o json, facts.snapshot says whether they were.");
   get->callback([&chosen, wanted] { chosen = [wanted](Context& context) { return GetMany(context, *wanted); }; });
 
   auto unwanted = std::make_shared<std::vector<std::string>>();

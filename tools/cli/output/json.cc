@@ -52,7 +52,7 @@ Json ReadFactsJson(const Facts& facts) {
           {"answered", facts.answered},           {"stale", facts.stale},
           {"primaries", facts.primaries},         {"partial", facts.partial},
           {"coordinator", facts.coordinator},     {"attempts", facts.attempts},
-          {"without_owner", facts.without_owner}};
+          {"without_owner", facts.without_owner}, {"snapshot", facts.snapshot}};
 }
 
 Json WriteFactsJson(const Facts& facts) {
