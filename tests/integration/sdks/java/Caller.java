@@ -111,6 +111,7 @@ public final class Caller {
       return "ok";
     } catch (CompletionException | HengeException error) {
       message = cause(error).getMessage();
+      result = cause(error) instanceof HengeException failed ? ManyKeys.resultOfFailure(name, failed) : null;
       return ending(error);
     }
   }
@@ -130,7 +131,13 @@ public final class Caller {
     if (error instanceof HengeException.CommandFailed) {
       return "error";
     }
-    return (error instanceof HengeException.NotApplied ? "not-applied " : "unknown ") + error.code();
+    return (isNotApplied(error) ? "not-applied " : "unknown ") + error.code();
+  }
+
+  private static boolean isNotApplied(Throwable error) {
+    return error instanceof HengeException.BatchFailed batch
+        ? batch.results().isEmpty() && batch.failures().values().stream().allMatch(Caller::isNotApplied)
+        : error instanceof HengeException.NotApplied;
   }
 
   private static String json(Object value) throws Exception {

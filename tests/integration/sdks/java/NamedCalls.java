@@ -48,6 +48,10 @@ final class NamedCalls {
       case "get-many" -> bucket.getMany(List.of(parts))
           .thenApply(reads -> reads.values().stream().map(NamedCalls::texts).toList());
       case "delete-many" -> none(bucket.deleteMany(List.of(parts)));
+      case "read-many" -> ManyKeys.read(bucket, List.of(parts));
+      case "transact" -> ManyKeys.transact(bucket, word);
+      case "range-items" -> ManyKeys.items(bucket, key, parts[1].equals("1"));
+      case "count-range", "delete-range" -> ManyKeys.loop(bucket, name.equals("delete-range"), parts);
       case "range" -> CompletableFuture.completedFuture(keys(bucket.range(Range.prefix(word))));
       case "scan" -> CompletableFuture.completedFuture(keys(bucket.scan(Scan.prefix(word))));
       case "range-page" -> bucket.page(Range.prefix(key).after(unhex(parts[1])).limit(Integer.parseInt(parts[2])))
@@ -96,6 +100,7 @@ final class NamedCalls {
       case "write" -> bucket.put(key, utf8(parts[1]));
       case "write-over" -> bucket.put(key, utf8(parts[1]), unhex(parts[2]));
       case "write-if" -> bucket.putIf(key, utf8(parts[1]), Condition.unchanged(unhex(parts[2])));
+      case "write-absent" -> bucket.putIf(key, utf8(parts[1]), Condition.absent());
       case "delete-over" -> bucket.delete(key, unhex(parts[2]));
       case "touch" -> bucket.touch(key, Duration.ofHours(1));
       case "persist" -> bucket.touch(key, Duration.ZERO);
@@ -138,7 +143,7 @@ final class NamedCalls {
         "done", page.done());
   }
 
-  private static String expand(String word) {
+  static String expand(String word) {
     return word.matches("\\*[0-9]+") ? "x".repeat(Integer.parseInt(word.substring(1))) : word;
   }
 
@@ -150,7 +155,7 @@ final class NamedCalls {
     return items.map(item -> item.key().toStringUtf8()).toList();
   }
 
-  private static List<String> texts(Read read) {
+  static List<String> texts(Read read) {
     return read.values().stream().map(ByteString::toStringUtf8).toList();
   }
 
@@ -162,7 +167,7 @@ final class NamedCalls {
     return text == null ? ByteString.EMPTY : ByteString.copyFromUtf8(text);
   }
 
-  private static ByteString unhex(String digits) {
+  static ByteString unhex(String digits) {
     return digits == null ? ByteString.EMPTY : ByteString.copyFrom(HexFormat.of().parseHex(digits));
   }
 }

@@ -68,6 +68,11 @@ abstract class Attempts<T> {
   /** Makes one attempt, which must lead to succeed(), retry() or an error in the result. */
   abstract void ask(Link link);
 
+  /** Returns whether the request fails only once no node may still begin an attempt whose reply was lost. */
+  boolean outlastsLostAttempts() {
+    return false;
+  }
+
   final CompletableFuture<T> start() {
     cluster.loop.run(this::queue);
     return result;
@@ -189,7 +194,11 @@ abstract class Attempts<T> {
     boolean diskFull = failure.code() == Code.RESOURCE_EXHAUSTED && failure.retryAfter() == 0;
     if (!Failure.isTransient(failure.code()) || (diskFull && count >= FULL_DISKS_MAX) || left - pause < ATTEMPT_MIN_S
         || (failure.code() == Code.DEADLINE_EXCEEDED && left < RETURN_MAX_S)) {
-      giveUp(failure);
+      if (failure.validFor() > 0 && outlastsLostAttempts()) {
+        cluster.loop.sleep(failure.validFor()).thenRun(() -> giveUp(failure));
+      } else {
+        giveUp(failure);
+      }
     } else {
       cluster.loop.sleep(pause).thenRun(() -> pay(failure));
     }

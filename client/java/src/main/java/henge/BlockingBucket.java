@@ -155,6 +155,16 @@ public final class BlockingBucket {
     return await(WRITE, view -> view.increment(key, delta));
   }
 
+  /** See {@link Bucket#transact(List)}. */
+  public Transaction.Result transact(List<Transaction.Item> items) {
+    return await(WRITE, view -> view.transact(items));
+  }
+
+  public Transaction.Result transact(Transaction.Item... items) {
+    return await(WRITE, view -> view.transact(items));
+  }
+
+  /** See {@link Bucket#getMany}. */
   public Map<String, Read> getMany(Collection<String> keys) {
     return await(NONE, view -> view.getMany(keys));
   }
@@ -188,6 +198,16 @@ public final class BlockingBucket {
   /** See {@link Bucket#checkedRange}. */
   public Stream<Read> checkedRange(Range range, Consumer<Facts> onPartial) {
     return Pages.stream(range, this::page, onPartial);
+  }
+
+  /** See {@link Bucket#countRange}. */
+  public Range.Count countRange(Range range) {
+    return awaitLoop(NONE, new RangeLoop(range, Operation.COUNT_RANGE));
+  }
+
+  /** See {@link Bucket#deleteRange}. */
+  public Range.Count deleteRange(Range range) {
+    return awaitLoop(WRITE, new RangeLoop(range, Operation.DELETE_RANGE));
   }
 
   /** See {@link Bucket#lock(ByteString, ByteString, Duration, Duration)}. */
@@ -239,6 +259,15 @@ public final class BlockingBucket {
   public BlockingBucket create(BucketSpec spec) {
     await(WRITE, view -> view.create(spec));
     return this;
+  }
+
+  /** The error of an interrupt doesn't come from the loop, so it gets the progress here. */
+  private Range.Count awaitLoop(Mailbox.Effect effect, RangeLoop loop) {
+    try {
+      return await(effect, loop::start);
+    } catch (HengeException error) {
+      throw loop.withProgress(error);
+    }
   }
 
   private <T> T await(Mailbox.Effect effect, Function<Bucket, CompletableFuture<T>> call) {

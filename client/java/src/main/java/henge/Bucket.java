@@ -39,7 +39,10 @@ public final class Bucket {
     this.of = options;
   }
 
-  /** Returns a view with this timeout. It bounds a call with all its retries, one page, or one key of a batch. */
+  /**
+   * Returns a view with this timeout. It bounds a call with all its retries, one page, one key of a batch, or one step
+   * of a count or a delete of a range.
+   */
   public Bucket withTimeout(Duration timeout) {
     return with(Checks.seconds(timeout, "the timeout"), of.quorum(), of.strict(), of.ttlMs(), of.sites());
   }
@@ -240,6 +243,20 @@ public final class Bucket {
   }
 
   /**
+   * Applies all items or none, in a typed bucket. Their keys need one hash tag, unless the bucket is a together one. If
+   * the condition of an item doesn't hold, it fails with {@link HengeException.ConditionFailed}, and
+   * {@link HengeException#failedItem} names the item. A view with {@link #withTtl} refuses it: give the items the TTL.
+   */
+  public CompletableFuture<Transaction.Result> transact(List<Transaction.Item> items) {
+    List<Transaction.Item> copy = List.copyOf(items);
+    return run(Operation.TRANSACT, call -> Transaction.send(call, copy));
+  }
+
+  public CompletableFuture<Transaction.Result> transact(Transaction.Item... items) {
+    return transact(List.of(items));
+  }
+
+  /**
    * Makes a call for each key, 256 at a time. The first failure ends the batch with {@link HengeException.BatchFailed}.
    */
   public <K, T> CompletableFuture<Map<K, T>> batch(Collection<K> keys, Function<K, CompletableFuture<T>> call) {
@@ -247,8 +264,20 @@ public final class Bucket {
     return run(Operation.BATCH, whole -> new Batch<>(whole, keys, 0, call).start());
   }
 
+  /**
+   * Reads the keys. In a typed bucket it reads up to 1,000 at one instant, if they have one hash tag or the bucket is a
+   * together one. The facts of each read tell with {@code getSnapshot()} whether it has.
+   */
   public CompletableFuture<Map<String, Read>> getMany(Collection<String> keys) {
-    return many(Operation.GET_MANY, keys, 0, Bucket::get);
+    List<String> all = List.copyOf(keys);
+    return run(Operation.GET_MANY, whole -> {
+      Bucket part = partOf(whole);
+      if (!Batch.mayGetAtOnce(whole, all)) {
+        return new Batch<String, Read>(whole, all, 0, part::get).start();
+      }
+      return Batch.getAtOnce(whole, all, () -> new Batch<>(whole, all, 0,
+          key -> new Bucket(calls, part.of.within(whole.left())).get(key)).start());
+    });
   }
 
   public CompletableFuture<Map<String, Receipt>> putMany(Map<String, ByteString> items) {
@@ -287,6 +316,22 @@ public final class Bucket {
    */
   public Stream<Read> checkedRange(Range range, Consumer<Facts> onPartial) {
     return Pages.stream(range, rest -> Call.await(page(rest)), onPartial);
+  }
+
+  /**
+   * Counts the keys of a range, which must have no limit and not be reversed. After a failure,
+   * {@link HengeException#progress} has the count so far, and the cursor to go on from.
+   */
+  public CompletableFuture<Range.Count> countRange(Range range) {
+    return new RangeLoop(range, Operation.COUNT_RANGE).start(this);
+  }
+
+  /**
+   * Deletes the keys of a range, and counts them as {@link #countRange} does. It is not atomic: a key that is written
+   * meanwhile may stay or go. A failure after some keys have gone is {@link HengeException.OutcomeUnknown}.
+   */
+  public CompletableFuture<Range.Count> deleteRange(Range range) {
+    return new RangeLoop(range, Operation.DELETE_RANGE).start(this);
   }
 
   /**
@@ -387,9 +432,13 @@ public final class Bucket {
       BiFunction<Bucket, String, CompletableFuture<T>> call) {
     keys.forEach(key -> Objects.requireNonNull(key, "key"));
     return run(operation, whole -> {
-      var part = new Bucket(calls, of.runBy(whole.steps(), true));
+      Bucket part = partOf(whole);
       return new Batch<>(whole, keys, valueBytesMax, key -> call.apply(part, key)).start();
     });
+  }
+
+  private Bucket partOf(Call whole) {
+    return new Bucket(calls, of.runBy(whole.steps(), true));
   }
 
   private static Request.Builder conditional(Request.Builder write, Condition condition) {

@@ -37,6 +37,18 @@ final class Checks {
     }
   }
 
+  /** Does the same for the prefix, the bounds and the cursor of a range. */
+  static void bounds(ByteString prefix, ByteString... bounds) {
+    between(prefix.size(), 1, KEY_BYTES_MAX, "the size of the prefix");
+    for (ByteString bound : bounds) {
+      between(bound.size(), 0, VALUE_BYTES_MAX, "the size of a bound or cursor");
+    }
+  }
+
+  static boolean isKey(ByteString key) {
+    return !key.isEmpty() && key.size() <= KEY_BYTES_MAX;
+  }
+
   /** Returns the size of a single call's request. Rejects one that gRPC would answer as if the reply were lost. */
   static int size(MessageLite request) {
     int bytes = request.getSerializedSize();

@@ -7,7 +7,7 @@ import static henge.v1.Client.Condition.CONDITION_VERSION;
 import com.google.protobuf.ByteString;
 import henge.v1.Client.Request;
 
-/** What must hold for a conditional write. All but {@link #unchanged} need a linearizable bucket. */
+/** What must hold for a conditional write. {@link #version} and {@link #value} need a linearizable bucket. */
 public final class Condition {
   final Request fields;
 
@@ -20,6 +20,7 @@ public final class Condition {
     return new Condition(Request.newBuilder().setContext(context).setIfUnchanged(true));
   }
 
+  /** Returns the condition that the key has no value. A put takes it in every kind of bucket. */
   public static Condition absent() {
     return version(0);
   }

@@ -4,11 +4,14 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** The base of all errors of Henge. A write that fails ends with {@link NotApplied} or {@link OutcomeUnknown}. */
 @SuppressWarnings("serial")
 public abstract sealed class HengeException extends RuntimeException {
   private final Code code;
+  private int failedItem = -1;
+  private Range.Count progress;
 
   HengeException(Code code, String message) {
     super(message);
@@ -20,6 +23,29 @@ public abstract sealed class HengeException extends RuntimeException {
     return code;
   }
 
+  /** Returns the index of the item that has caused the refusal of a transaction, from 0, if a single item has. */
+  public OptionalInt failedItem() {
+    return failedItem < 0 ? OptionalInt.empty() : OptionalInt.of(failedItem);
+  }
+
+  /**
+   * Returns how far a count or a delete of a range has come. The same call goes on if {@link Range#after} gets that
+   * cursor. It is empty for other calls, and may be so if the client was closed before the call.
+   */
+  public Optional<Range.Count> progress() {
+    return Optional.ofNullable(progress);
+  }
+
+  HengeException ofItem(int index) {
+    failedItem = index;
+    return this;
+  }
+
+  HengeException after(Range.Count done) {
+    progress = done;
+    return this;
+  }
+
   /** The call has changed nothing, and never will. */
   public static sealed class NotApplied extends HengeException {
     NotApplied(Code code, String message) {
@@ -27,7 +53,7 @@ public abstract sealed class HengeException extends RuntimeException {
     }
   }
 
-  /** The key has changed, or another client holds the lock. */
+  /** The key has changed or is not absent, or another client holds the lock. */
   public static final class ConditionFailed extends NotApplied {
     private final ByteString value;
     private final long version;

@@ -3,9 +3,9 @@ package henge;
 import java.util.function.Consumer;
 
 /**
- * Runs around each call with all its retries, for traces and metrics. An update, a batch, a page and a wait for a lock
- * are one call each. Watches and the renewals of locks are none. An exception of the hook is logged, and changes
- * nothing about the call.
+ * Runs around each call with all its retries, for traces and metrics. An update, a batch, a page, a count or a delete
+ * of a range, and a wait for a lock are one call each. Watches and the renewals of locks are none. An exception of the
+ * hook is logged, and changes nothing about the call.
  */
 @FunctionalInterface
 public interface Hook {

@@ -11,6 +11,7 @@ import henge.internal.Loop;
 import henge.internal.Session;
 import henge.internal.Turns;
 import henge.v1.AdminOuterClass.RingBucket;
+import henge.v1.Client.Condition;
 import henge.v1.Client.Facts;
 import henge.v1.Client.Op;
 import henge.v1.Client.Outcome;
@@ -21,7 +22,7 @@ import java.security.SecureRandom;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** A request for one key on the Session stream. */
+/** A request on the Session stream, which goes to the owners of its key. */
 final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
   /**
    * A random number that is mixed into each op id. ThreadLocalRandom is seeded by the clock, so by itself it might
@@ -36,11 +37,16 @@ final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
   private static final double VALID_PER_BYTE_S = 1e-6;
   /** So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches. */
   private static final int PASSED_ON_MAX = 3;
+  /** So long a healthy node works on one step of a count or a delete of a range. */
+  private static final double RANGE_STEP_S = 0.25;
 
   /** Reply.may_redo of the last attempt that has failed. */
   boolean mayRedo;
+  /** Reply.failed_item of the last attempt. */
+  int failedItem;
   private final Request.Builder request;
   private final boolean writes;
+  private final boolean takesLease;
   private final boolean ofLock;
   private final boolean givesWay;
   private final double begun = Loop.now();
@@ -54,11 +60,12 @@ final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
 
   /** Prepares a request. A read with {@code givesWay} fails at once if no owner is reachable. */
   KeyRequest(Call call, Request.Builder request, boolean givesWay) {
-    super(call, request.getKey(), paceOf(call, request), turnsOf(call, request), request.getValue().size());
+    super(call, request.getKey(), paceOf(call, request), turnsOf(call, request), Session.payload(request));
     Checks.sizes(request.getKey(), request.getValue(), request.getContext(), request.getExpected());
     this.request = request;
     this.givesWay = givesWay;
-    writes = request.getOp() != Op.OP_GET;
+    writes = writes(request);
+    takesLease = takesLease(call, request);
     ofLock = request.getHolder() != 0;
     if (writes) {
       var random = ThreadLocalRandom.current();
@@ -67,14 +74,34 @@ final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
     }
     // An endpoint may be an owner under another address, which the client can't recognize. The conditional writes of a
     // key should meet at one node, so they try the endpoints in an order that depends only on the key.
-    spread = request.getIfUnchanged() ? request.getKey().hashCode() : spread;
+    spread = takesLease ? request.getKey().hashCode() : spread;
+  }
+
+  private static boolean writes(Request.Builder request) {
+    return request.getOp() != Op.OP_GET && request.getOp() != Op.OP_GET_MANY && request.getOp() != Op.OP_COUNT_RANGE;
+  }
+
+  private static boolean putsIfAbsent(Request.Builder request) {
+    return request.getOp() == Op.OP_SET && request.getCondition() == Condition.CONDITION_ABSENT;
+  }
+
+  /** A versioned bucket treats a put of an absent key as one with if_unchanged, and an unknown bucket may be one. */
+  private static boolean takesLease(Call call, Request.Builder request) {
+    if (!putsIfAbsent(request)) {
+      return request.getIfUnchanged();
+    }
+    RingBucket bucket = call.bucket();
+    return bucket == null || bucket.getKind().equals("versioned");
   }
 
   private static Pace paceOf(Call call, Request.Builder request) {
     if (request.getOp() == Op.OP_GET) {
       return Pace.READ;
     }
-    return request.getIfUnchanged() || call.options().sites() > 0 || request.getHolder() != 0 ? Pace.FIXED : Pace.WRITE;
+    // The time for many keys says nothing about the speed of a node.
+    boolean ofMany = request.getOp() == Op.OP_GET_MANY || request.hasRange();
+    return ofMany || takesLease(call, request) || call.options().sites() > 0 || request.getHolder() != 0 ? Pace.FIXED
+        : Pace.WRITE;
   }
 
   /** Renewals and releases wait for no turn, so that a burst costs no lock. */
@@ -82,20 +109,29 @@ final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
     if (request.getHolder() != 0) {
       return null;
     }
-    return request.getOp() != Op.OP_GET && call.options().sites() > 0 ? call.cluster().siteTurns
-        : call.cluster().keyTurns;
+    return writes(request) && call.options().sites() > 0 ? call.cluster().siteTurns : call.cluster().keyTurns;
+  }
+
+  @Override
+  boolean outlastsLostAttempts() {
+    return request.getOp() == Op.OP_DELETE_RANGE || (takesLease && putsIfAbsent(request));
   }
 
   @Override
   void ask(Link chosen) {
     link = chosen;
+    failedItem = 0;
     sent = Loop.now();
     patience = stretched(link.health.patience(cluster.settings.failoverTimeout()));
     // A write that waits for other sites does not fail over, because another node would have to wait just as long.
     double until = request.getSites() > 0 ? call.deadline() : Math.min(sent + patience, call.deadline());
     due = request.getReplace() ? Math.min(until, sent + validity()) : until;
+    if (request.hasRange()) {
+      patience += RANGE_STEP_S;
+      until = Math.min(sent + patience, call.deadline());
+    }
     // A conditional write may ask all nodes, since it would lose its lease on the wrong side.
-    int passedOnMax = request.getIfUnchanged() ? Math.max(PASSED_ON_MAX, cluster.size() - 1) : PASSED_ON_MAX;
+    int passedOnMax = takesLease ? Math.max(PASSED_ON_MAX, cluster.size() - 1) : PASSED_ON_MAX;
     request.setBudgetUs(budgetUs(call.deadline() - sent)).setAsksOthers(cluster.hasOther(link))
         .setWantsMajority(passedOn < passedOnMax && cluster.hasUntriedOwner(owners, tried));
     if (writes) {
@@ -158,8 +194,8 @@ final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
     timer.cancel(false);
     RingBucket bucket = call.bucket();
     boolean mayUndoLaterWrites = writes && !ofLock && failure.mayHaveRun() && (request.getReplace()
-        || request.getOp() == Op.OP_TOUCH || request.getOp() == Op.OP_PERSIST || bucket == null
-        || !bucket.getConflict().equals("siblings"));
+        || request.getOp() == Op.OP_TOUCH || request.getOp() == Op.OP_PERSIST || outlastsLostAttempts()
+        || bucket == null || !bucket.getConflict().equals("siblings"));
     fail(new Failure(failure.cause(), failure.code(), failure.message(), 0,
         mayUndoLaterWrites ? Math.max(due - Loop.now(), 0) : 0));
   }
@@ -175,16 +211,18 @@ final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
     Code code = Failure.code(reply.getCode());
     Facts facts = reply.getFacts();
     boolean notApplied = reply.getOutcome() == Outcome.OUTCOME_NOT_APPLIED;
-    if (code == Code.OK || (code == Code.NOT_FOUND && !writes && !notApplied)) {
+    failedItem = reply.getFailedItem();
+    if (request.getOp() == Op.OP_GET ? isRead(reply) : code == Code.OK) {
       link.health.noteServed();
       if (pace != Pace.FIXED) {
         link.health.latency(pace).noteAnswer(now - sent, now);
       }
       succeed(reply);
-    } else if ((writes && facts.getNeeded() > 0 && (facts.getLinearizable() || facts.getTyped()))
+    } else if ((writes && !request.hasRange() && facts.getNeeded() > 0 && (facts.getLinearizable() || facts.getTyped()))
         || (code == Code.ABORTED && notApplied)) {
       // Two answers also hold for all earlier attempts, and so end the call: an answer of the sequencer (the node that
-      // orders the key's writes), and the answer that the key has changed.
+      // orders the key's writes), and the answer that the key has changed. A step of a range is many writes, and can
+      // always be repeated.
       link.health.noteServed();
       result.completeExceptionally(verdict(reply));
     } else if (givesWay && facts.getWithoutOwner()) {
@@ -194,6 +232,12 @@ final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
       // unknown outcome only because an earlier attempt may have been applied.
       judge(reply, writes ? notApplied || (request.getRetry() && facts.getNeeded() == 0) : facts.getNeeded() == 0);
     }
+  }
+
+  /** Returns whether the reply to a get has the key's values, or says that there are none. */
+  static boolean isRead(Reply reply) {
+    Code code = Failure.code(reply.getCode());
+    return code == Code.OK || (code == Code.NOT_FOUND && reply.getOutcome() != Outcome.OUTCOME_NOT_APPLIED);
   }
 
   static HengeException verdict(Reply reply) {

@@ -5,7 +5,7 @@ import java.util.Locale;
 /** The kinds of calls. All SDKs give a hook the same names for them. */
 enum Operation {
   GET, PUT, DELETE, PUT_IF, DELETE_IF, UPDATE, TOUCH, PERSIST, INCREMENT, GET_MANY, PUT_MANY, DELETE_MANY, SCAN, RANGE,
-  EXECUTE, LOCK, UNLOCK, CREATE_BUCKET, WATCH, BATCH;
+  EXECUTE, LOCK, UNLOCK, CREATE_BUCKET, TRANSACT, COUNT_RANGE, DELETE_RANGE, WATCH, BATCH;
 
   final String label = name().toLowerCase(Locale.ROOT);
 

@@ -117,7 +117,9 @@ final class Pages extends Attempts<Page> {
   }
 
   private void take(List<ScanEntry> entries, long nowMs, Facts facts, ByteString cursor, boolean done) {
-    succeed(new Page(entries.stream().map(one -> new Read(one.getKey(), one.getValuesList(), one.getContext(),
-        one.getVersion(), one.getExpiresAtMsList(), nowMs, one.getType(), facts)).toList(), cursor, done, facts));
+    boolean keysOnly = range != null && range.getKeysOnly();
+    succeed(new Page(entries.stream().map(one -> keysOnly ? Read.ofKeyOnly(one.getKey(), facts)
+        : new Read(one.getKey(), one.getValuesList(), one.getContext(), one.getVersion(), one.getExpiresAtMsList(),
+            nowMs, one.getType(), facts)).toList(), cursor, done, facts));
   }
 }

@@ -1,17 +1,29 @@
 package henge;
 
 import com.google.protobuf.ByteString;
+import henge.v1.Client.Facts;
 import henge.v1.Client.RangeRequest;
 
 /** Selects keys under one hash tag, which a range reads in sorted order. A Range is immutable. */
 public final class Range {
+  /**
+   * The keys that a call has counted or deleted.
+   *
+   * @param cursor where the call goes on after a failure; empty after a success
+   * @param facts those of a partial step if there was one, which may have missed keys, and otherwise of the last step
+   */
+  public record Count(long count, ByteString cursor, Facts facts) {}
+
   final RangeRequest request;
 
   private Range(RangeRequest.Builder request) {
     this.request = request.build();
   }
 
-  /** Selects the keys that begin with the prefix. It must contain a whole hash tag, as "{user7}:order:" does. */
+  /**
+   * Selects the keys that begin with the prefix. It must contain a whole hash tag, as "{user7}:order:" does, unless the
+   * bucket is a together one.
+   */
   public static Range prefix(ByteString prefix) {
     return new Range(RangeRequest.newBuilder().setPrefix(prefix));
   }
@@ -38,7 +50,12 @@ public final class Range {
     return new Range(request.toBuilder().setLimit((int) Checks.between(limit, 1, Integer.MAX_VALUE, "limit")));
   }
 
-  /** Continues after the page that returned this cursor. */
+  /** Leaves out all but the keys. Asking such an item for its values or its TTL throws. */
+  public Range keysOnly() {
+    return new Range(request.toBuilder().setKeysOnly(true));
+  }
+
+  /** Continues after the page, or the failed count or delete, that returned this cursor. */
   public Range after(ByteString cursor) {
     return new Range(request.toBuilder().setCursor(cursor));
   }

@@ -51,11 +51,16 @@ public final class Ring {
     return low;
   }
 
-  /** Returns the key's hash slot, from the CRC16-XMODEM of its hash tag, or of the whole key if it has no tag. */
-  public static int slot(ByteString key) {
+  /** Returns the key's hash tag, or the whole key if it has none. */
+  public static ByteString tag(ByteString key) {
     int open = find(key, '{', 0);
     int close = find(key, '}', open);
-    ByteString tag = close < key.size() && close > open + 1 ? key.substring(open + 1, close) : key;
+    return close < key.size() && close > open + 1 ? key.substring(open + 1, close) : key;
+  }
+
+  /** Returns the key's hash slot, from the CRC16-XMODEM of its {@link #tag}. */
+  public static int slot(ByteString key) {
+    ByteString tag = tag(key);
     int crc = 0;
     for (int at = 0; at < tag.size(); at++) {
       crc ^= (tag.byteAt(at) & 0xff) << Byte.SIZE;

@@ -4,6 +4,7 @@ import henge.bundled.Connection;
 import henge.bundled.Rpc;
 import henge.internal.Failure.Cause;
 import henge.v1.Client.ClientFrame;
+import henge.v1.Client.Item;
 import henge.v1.Client.Reply;
 import henge.v1.Client.Request;
 import henge.v1.Client.ServerFrame;
@@ -50,6 +51,19 @@ public final class Session implements Connection.Listener<ServerFrame> {
     this.link = link;
   }
 
+  /** Returns the bytes that a request counts towards the bounds on those in flight. */
+  public static int payload(Request.Builder request) {
+    int bytes = request.getValue().size();
+    for (int at = 0; at < request.getItemsCount(); at++) {
+      bytes += payload(request.getItems(at));
+    }
+    return bytes;
+  }
+
+  public static int payload(Item item) {
+    return item.getKey().size() + item.getValue().size() + item.getIfUnchanged().size();
+  }
+
   void open() {
     opened = Loop.now();
     stream = link.connection.start(Rpc.SESSION, link.headers, this);
@@ -67,7 +81,7 @@ public final class Session implements Connection.Listener<ServerFrame> {
       patient++;
       link.observe();
     } else {
-      link.expectAnswer(request.getValue().size());
+      link.expectAnswer(payload(request));
     }
     if (!flushing) {
       flushing = true;
