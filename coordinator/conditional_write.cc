@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/absent_write.h"
 #include "coordinator/key_lease.h"
+#include "coordinator/model/absent_write.h"
 #include "coordinator/mutation_operation.h"
 #include "coordinator/replies.h"
 #include "core/base/release_level.h"

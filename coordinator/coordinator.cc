@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/absent_write.h"
 #include "coordinator/bounded_read.h"
 #include "coordinator/coordinator_core.h"
 #include "coordinator/fallbacks.h"
@@ -112,7 +111,7 @@ Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicT
     return RunSequenced(std::move(core), std::move(request), *std::move(checked), via);
   }
   if (request.condition == KeyCondition::kAbsent) {
-    absl::Status made = MakeWriteIfAbsent(*core, *checked, &request);
+    absl::Status made = MakeWriteIfAbsent(*core->ring, *checked, &request);
     if (!made.ok()) return AtOnce(MakeReply(*core, std::move(made), MutationOutcome::kNotApplied));
   }
   if (request.replace && request.op == ClientOp::kPut && via == Via::kClient) {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/absent_write.h"
 #include "coordinator/bounded_read.h"
+#include "coordinator/model/absent_write.h"
 #include "coordinator/op_lookup.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
@@ -421,7 +421,7 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
     seen.count = lookup->owners;
     may_have_missed = checked.counts_new_copies && lookup->has_new_copy;
     if (checked.overrules) checked.attempt = NumberOfAttempt(request, lookup->context.retried.AttemptOf(request.op_id));
-    if (query->if_absent) checked.attempt = AttemptOfWriteIfAbsent(request, lookup->context.retried);
+    if (query->if_absent) checked.attempt = AttemptOfWriteIfAbsent(checked.attempt, lookup->context.retried);
     if (std::optional<FoundOp>& found = lookup->found; found.has_value()) {
       ++core->figures.op_id_hits;
       if (checked.overrules && request.if_unchanged) {

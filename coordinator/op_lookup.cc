@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/absent_write.h"
 #include "coordinator/bounded_read.h"
+#include "coordinator/model/absent_write.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "core/model/versions/object_builder.h"

@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"
+#include "core/model/messages/key_commands.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/slot.h"
@@ -127,6 +128,21 @@ absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const 
   if (IsMutation(request.op) && checked.apply_by <= now) return TooLateError();
   if (!IsJobOp(request.op) && IsAbandoned(request, now)) return AbandonedError();
   return checked;
+}
+
+absl::Status MakeWriteIfAbsent(const Ring& ring, const CheckedRequest& checked, ClientRequest* request) {
+  HENGE_RETURN_IF_ERROR(CheckFeature("a put only if the key is absent, in a versioned bucket,", kLevelOfTransactions,
+                                     ring.state().level));
+  if (!checked.overrules) {
+    return absl::FailedPreconditionError(
+        "a put only if the key is absent needs cluster version 0.7 at all sites that share the bucket: upgrade them");
+  }
+  HENGE_RETURN_IF_ERROR(CheckCommand(*request));
+  if (!request->context.empty()) {
+    return absl::InvalidArgumentError("the write has two conditions, absent and a context: leave one out");
+  }
+  request->if_unchanged = true;
+  return absl::OkStatus();
 }
 
 AttemptNumber NumberOfAttempt(const ClientRequest& request, AttemptNumber known) {

@@ -48,4 +48,8 @@ AttemptNumber NumberOfAttempt(const ClientRequest& request, AttemptNumber known)
 // Tells a retry of a mutation from a reuse of its op_id for another one (P8).
 uint64_t RequestHash(const ClientRequest& request);
 
+// Checks a kSet with the condition kAbsent in a versioned bucket, and gives it `if_unchanged`, so that it takes the
+// key's lease (P67).
+absl::Status MakeWriteIfAbsent(const Ring& ring, const CheckedRequest& checked, ClientRequest* request);
+
 }  // namespace henge

@@ -22,7 +22,8 @@ static_assert(RangeDraft::kPageBytesMax <= kPageWireBytesMax && kRangeBytesMax <
 RangeEntry EntryForClient(JobPage::Entry entry, const OperationPlace& place) {
   RangeEntry shown{.key = std::move(entry.key), .values = {}, .expires_at_ms = {}, .context = {}};
   if (entry.type.empty()) return shown;
-  shown.context = ContextOfVersion(entry.version, shown.key, place);
+  // No present key has the version 0, which stands for one that the sequencer could only learn by loading the key.
+  shown.context = entry.version == 0 ? std::string(kCoversNothing) : ContextOfVersion(entry.version, shown.key, place);
   shown.members_omitted = entry.members_omitted;
   if (entry.type == NameOf(KeyType::kString) && !entry.members_omitted) shown.values.push_back(std::move(entry.text));
   if (entry.expires_at_ms != 0) shown.expires_at_ms = {std::min(entry.expires_at_ms, kExpiresAtMsMax)};

@@ -61,7 +61,7 @@ absl::Status CheckHasRanges(const ClusterState& state, const std::string& name) 
   if (bucket->cache.has_value() || (!bucket->typed && bucket->linearizable())) {
     const char* instead = bucket->typed ? "keep the keys in a sorted set and use ZRANGE" : "use a scan with the prefix";
     return absl::InvalidArgumentError(absl::StrCat("a range needs a versioned or a typed bucket, and '", bucket->name,
-                                                   "' is a ", KindOf(*bucket), " one: ", instead));
+                                                   "' is ", bucket->typed ? "a cache: " : "linearizable: ", instead));
   }
   if (bucket->typed) return CheckFeature("a range in a typed bucket", kLevelOfTransactions, state.level);
   return CheckFeature("a range", kLevelOfRanges, state.level);

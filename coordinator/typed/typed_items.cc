@@ -40,13 +40,8 @@ absl::Status ErrorOfItem(const ClientRequest& request, size_t number, const absl
 
 absl::Status CheckItemSizes(const ClientRequest& request) {
   const bool writes = request.op == ClientOp::kTransact;
-  const size_t items_max = writes ? kTransactionItemsMax : kGetManyKeysMax;
   if (request.items.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(NameOfRequest(request), " needs at least one item"));
-  }
-  if (request.items.size() > items_max) {
-    return absl::InvalidArgumentError(absl::StrCat(NameOfRequest(request), " may have ", items_max,
-                                                   " items, and this one has ", request.items.size(), ": divide it"));
   }
   size_t bytes = 0;
   for (const RequestItem& item : request.items) bytes += item.Bytes();

@@ -65,6 +65,13 @@ absl::Status CheckSeveralKeys(ClientOp op, const v1::Request& in) {
         absl::StrCat("the operation ", name, " takes no context, condition, expiry or delta for all its keys: ",
                      op == ClientOp::kTransact ? "give them to its items" : "leave it out"));
   }
+  if (IsRangeOp(op)) return CheckLength("a prefix", in.key().size(), kKeyBytesMax);
+  const size_t items_max = op == ClientOp::kTransact ? kTransactionItemsMax : kGetManyKeysMax;
+  if (std::cmp_greater(in.items_size(), items_max)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(op == ClientOp::kTransact ? "a transaction" : "a read of several keys", " may have ", items_max,
+                     " items, and this one has ", in.items_size(), ": divide it"));
+  }
   for (const v1::Item& item : in.items()) {
     if (!v1::Item::Kind_IsValid(item.kind())) {
       return absl::InvalidArgumentError(absl::StrCat("an item has the unknown kind ", static_cast<int>(item.kind())));
@@ -104,14 +111,14 @@ void ItemsFromProto(v1::Request* in, ClientRequest* request) {
     item.if_absent = one.if_absent();
     if (one.has_if_unchanged()) item.if_unchanged = std::move(*one.mutable_if_unchanged());
   }
-  if (!request->items.empty()) request->key = request->items.front().key;
+  if (!request->items.empty()) request->key = request->items.front().key.substr(0, kKeyBytesMax);
   if (!in->has_range()) return;
   request->range =
       std::make_shared<RangeBounds>(RangeBounds{in->range().start(), in->range().end(), in->range().cursor()});
 }
 
 absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
-  // The keys of items and the prefix of a range are checked where their errors can say more.
+  // The dispatcher checks the keys of items and the prefix of a range, since it can say more about them.
   if (!HasItems(op) && !IsRangeOp(op)) HENGE_RETURN_IF_ERROR(CheckKey(in.key()));
   HENGE_RETURN_IF_ERROR(CheckSeveralKeys(op, in));
   HENGE_RETURN_IF_ERROR(CheckValue(in.value()));

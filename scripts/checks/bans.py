@@ -65,7 +65,7 @@ BANS = (
     _ban("rocksdb-iterator", r"\bNewIterators?\s*\(", ("storage/rocksdb/database/range_reader.h", "tests/"),
          "an iterator of RocksDB 7.8 may end with OK at a damaged block: use OpenIterator of storage/rocksdb/database/range_reader.h "
          "instead"),
-    _ban("rocksdb-range-deletion", r"\bDeleteRange\s*\(", NOWHERE,
+    _ban("rocksdb-range-deletion", r"(?:->|\.)\s*DeleteRange\s*\(", NOWHERE,
          "iterators ignore range deletions (storage/rocksdb/database/range_reader.h): delete each key instead"),
     _ban("rocksdb-multiget", r"(?:->|\.)\s*MultiGet\s*\(", ("tests/",),
          "in RocksDB 7.8 one damaged key spoils the large values of its batch: call Get for each key instead"),

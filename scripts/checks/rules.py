@@ -13,7 +13,7 @@ TERMS = NOTES + "0060-linearizable-keys.md"
 TYPES = tuple(NOTES + name for name in (
     "0009-lists-and-equal-replicas.md", "0070-typed-buckets.md", "0072-collections.md", "0073-whole-batches.md",
     "0074-outages.md", "0075-long-jobs.md", "0076-swaps.md", "0077-tablets.md", "0078-splits.md", "0080-caches.md",
-    "0086-messages.md"))
+    "0081-transactions-and-ranges.md", "0086-messages.md"))
 # Letter of the number -> what it numbers, and the page with its table.
 TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS),
           "T": ("rule", TERMS), "S": ("rule", NOTES + "0090-sites.md")}

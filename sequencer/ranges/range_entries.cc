@@ -59,6 +59,8 @@ std::optional<JobPage::Entry> EntryOfRecord(std::string key, VersionedValue stor
   } else {
     entry.members_omitted = true;
   }
+  // A key's version counts its members, and the main record doesn't tell how many lie in pages.
+  if (value.pages > 0 && entry.members_omitted) entry.version = 0;
   OmitIfTooLarge(&entry);
   return entry;
 }

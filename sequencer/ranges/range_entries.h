@@ -1,5 +1,5 @@
 // Turns a typed key into an entry of a range's page, from its stored record or from the sequencer's memory. Both ways
-// give equal entries for equal keys.
+// give equal entries for equal keys, but the record of a large collection gives the version 0.
 //
 // The functions do no I/O.
 #pragma once

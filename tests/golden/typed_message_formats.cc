@@ -13,6 +13,7 @@
 #include "redis/model/types/cache_item.h"
 #include "sequencer/entries/holder/entry_message.h"
 #include "sequencer/model/batch_message.h"
+#include "sequencer/model/range_page.h"
 #include "sequencer/model/swaps/swap_message.h"
 #include "tests/golden/channel_samples.h"
 #include "tests/golden/golden_format.h"
@@ -33,6 +34,21 @@ absl::StatusOr<std::string> BodyAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const Message message, Message::Decode(bytes, Key().partition));
   return message.Encode();
 }
+
+// ---- ranges
+
+RecordRange Range() { return {BucketId(2), "{u7}:a", "{u7}:b", /*reverse=*/true, /*limit=*/300}; }
+std::string RangeJob() {
+  return CommandJob{.databases = {{.bucket = BucketId(2)}}, .range = JobRange{Range(), 1000, true}}.Encode();
+}
+std::string PageOfJob() {
+  return JobPage{
+      .entries = {{"a", "string", "text", {}, false, kNowMs, 5}, {"b", "hash", "", {{"name", "value"}}, true}},
+      .last = "c"}
+      .Encode();
+}
+std::string QuestionOfList() { return ListQuestion{Range(), 1000}.Encode(); }
+std::string RecordsOfList() { return henge::ListAnswer{77, {{"key", Record()}}, "key", true}.Encode(); }
 
 // ---- jobs and their results
 
@@ -465,6 +481,11 @@ constexpr GoldenFormat kFormats[] = {
     {"swap-call-shard", SwapQuestionToShard, DecodeAndEncode<SwapCall>},
     {"swap-call-copies", SwapCopies, DecodeAndEncode<SwapCall>},
     {"swap-answer-items", SwapItems, DecodeAndEncode<SwapAnswer>},
+    {"job-range", RangeJob, DecodeAndEncode<CommandJob>},
+    {"job-page", PageOfJob, DecodeAndEncode<JobPage>},
+    {"list-question", QuestionOfList, DecodeAndEncode<ListQuestion>},
+    {"list-records", RecordsOfList, DecodeAndEncode<henge::ListAnswer>},
+    {"vote-list", Vote<VoteKind::kList, QuestionOfList>, CallAgain},
     {"cache-patch", Patch, DecodeAndEncode<CachePatch>},
     {"cache-page-question", PageQuestion, DecodeAndEncode<CachePageQuestion>},
     {"cache-batch-patch", BatchWithPatch, BodyAgain<RecordBatch>},

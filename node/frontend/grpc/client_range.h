@@ -6,9 +6,9 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/time.h"
-#include "coordinator/scan/scan_coordinator.h"
 #include "core/model/messages/range_message.h"
 #include "henge/v1/client.pb.h"
+#include "node/shards/node.h"
 
 namespace henge {
 

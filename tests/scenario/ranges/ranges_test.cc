@@ -177,7 +177,6 @@ TEST_F(RangeScenario, P15ARebuiltReplicaDoesNotCount) {
 TEST_F(RangeScenario, BadRequestsAreRefusedByName) {
   Order({.name = "other"});
   Order({.name = "locks", .kind = "linearizable"});
-  Order({.name = "db", .kind = "typed"});
   Order({.name = "hot", .kind = "cache", .max_memory_bytes = kCacheBoundMin});
   Fill(3);
   const std::string cursor = Page(1, {.prefix = "{u1}:", .limit = 1}).cursor;
@@ -201,9 +200,8 @@ TEST_F(RangeScenario, BadRequestsAreRefusedByName) {
       {{.prefix = "{u1}:", .reverse = true, .cursor = cursor}, "another range"},
       {{.bucket = "other", .prefix = "{u1}:", .cursor = cursor}, "another range"},
       {{.prefix = "{u1}:", .consistency = {4, true}}, "r = 4 can't be met"},
-      {{.bucket = "locks", .prefix = "{u1}:"}, "'locks' is a linearizable one"},
-      {{.bucket = "db", .prefix = "{u1}:"}, "'db' is a typed one"},
-      {{.bucket = "hot", .prefix = "{u1}:"}, "'hot' is a cache one"},
+      {{.bucket = "locks", .prefix = "{u1}:"}, "'locks' is linearizable"},
+      {{.bucket = "hot", .prefix = "{u1}:"}, "'hot' is a cache"},
   };
   for (const auto& [query, why] : cases) {
     const absl::Status status = Page(1, query).status;

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/dispatch/job_waves.h"
+#include "core/model/messages/range_message.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "tests/unit/coordinator/fakes.h"
@@ -51,6 +52,8 @@ class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
   void SendJob(SequencedCallPtr call, MonotonicTime, JobDone done) override {
     sent_.emplace_back(std::move(call), std::move(done));
   }
+  void ReadRange(RangeQuery, Coordinator::RangeDone) override { ADD_FAILURE() << "a range"; }
+  void Coordinate(ClientRequest, Coordinator::ReplyFn) override { ADD_FAILURE() << "a versioned request"; }
   void Scan(ScanQuery, ScanCoordinator::Done) override { ADD_FAILURE() << "a scan"; }
   void CountKeys(BucketId, KeyCensus::Done) override { ADD_FAILURE() << "a count"; }
   void AskCaches(CacheQuestion, CacheCensus::Done done) override { done({}); }

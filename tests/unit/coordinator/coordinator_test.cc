@@ -171,6 +171,7 @@ TEST(Coordinator, ASingleNodeServesAlone) {
 TEST(Coordinator, CountsTheRequestsOfEachOperation) {
   Rig rig(1);
   for (const ClientOpTraits& traits : kClientOps) {
+    if (HasItems(traits.op) || IsRangeOp(traits.op)) continue;  // the dispatcher serves them
     if (IsJobOp(traits.op)) continue;  // jobs need a sequencer, so RequestPathScenario counts them
     ClientRequest request = Get();
     request.op = traits.op;
@@ -179,9 +180,9 @@ TEST(Coordinator, CountsTheRequestsOfEachOperation) {
   rig.Send(Get());
   FigureList list;
   list.Add(rig.coordinator->figures());
-  EXPECT_EQ(list.Of("henge_requests_total"), std::size(kClientOps) - 1);
+  EXPECT_EQ(list.Of("henge_requests_total"), static_cast<size_t>(ClientOp::kUnlock) + 1);
   for (const ClientOpTraits& traits : kClientOps) {
-    if (IsJobOp(traits.op)) continue;
+    if (traits.op > ClientOp::kUnlock) continue;
     EXPECT_EQ(list.Of("henge_requests_total", traits.name), traits.op == ClientOp::kGet ? 2u : 1u) << traits.name;
   }
   EXPECT_EQ(rig.coordinator->figures().in_flight, 0u);

@@ -9,23 +9,20 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "coordinator/coordinator_core.h"
-#include "coordinator/request_checks.h"
+#include "core/model/versions/object.h"
 
 namespace henge {
 
 // A first attempt doesn't enter a list that has so many entries, since a busy key would otherwise grow with each write.
 inline constexpr size_t kListedAbsentWritesMax = 16;
 
-// Checks a kSet with the condition kAbsent, and gives it `if_unchanged`, so that it takes the key's lease.
-absl::Status MakeWriteIfAbsent(const CoordinatorCore& core, const CheckedRequest& checked, ClientRequest* request);
-
 // Returns whether the write may go on, given the record that a majority holds. It must not if the key has a value, or
 // if an earlier attempt may have written one that is gone.
 bool MayWriteIfAbsent(const Object& record, const OpId& op_id, bool retry, int64_t now_ms);
 
-// Works like NumberOfAttempt(), for a record with the list `known`.
-AttemptNumber AttemptOfWriteIfAbsent(const ClientRequest& request, const RetriedWrites& known);
+// Returns the number under which an attempt mints on a record with the list `known`. `usual` is the number that it
+// would have as any other write.
+AttemptNumber AttemptOfWriteIfAbsent(AttemptNumber usual, const RetriedWrites& known);
 
 // Returns the reason for a refusal, given whether an earlier attempt is in doubt.
 absl::Status PresentError(bool in_doubt);
