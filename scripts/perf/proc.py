@@ -36,6 +36,12 @@ def peak_resident_bytes(pid):
     return None
 
 
+def reset_peak(pid: int) -> None:
+    """From now on, peak_resident_bytes() counts anew."""
+    with open(f"/proc/{pid}/clear_refs", "w", encoding="ascii") as file:
+        file.write("5")
+
+
 def disk_read_bytes(pid: int) -> int:
     """What it has read from the disk, past the page cache."""
     with open(f"/proc/{pid}/io", encoding="ascii") as file:
