@@ -51,16 +51,21 @@ func (e *BatchError) Is(target error) bool {
 
 // GetMany reads many keys concurrently, with one request each. The first failure ends the batch with a [*BatchError].
 //
-// In a typed bucket, it reads up to 1,000 keys at one instant if they have one hash tag, or if the bucket is a together
-// one. Facts.Snapshot of each Read tells whether it has.
+// In a typed bucket, one request reads 2 to 1,000 keys with up to 4 MiB of values at one instant, if they have one hash
+// tag or the bucket is a together one. Facts.Snapshot of each Read tells whether it has. [Timeout] bounds each request,
+// and the context all of them.
 func (c *Client) GetMany(ctx context.Context, keys []string, options ...Option) (map[string]Read, error) {
 	c = c.With(options...)
 	return performBatch(ctx, c, "get_many", keys, func() (map[string]Read, error) {
 		if c.mayReadAtOnce(keys) {
 			return c.getAtOnce(ctx, distinct(keys))
 		}
-		return forEach(keys, batchCallsMax, func(key string) (Read, error) { return c.get(ctx, key) })
+		return c.getEach(ctx, keys)
 	})
+}
+
+func (c *Client) getEach(ctx context.Context, keys []string) (map[string]Read, error) {
+	return forEach(keys, batchCallsMax, func(key string) (Read, error) { return c.get(ctx, key) })
 }
 
 // mayReadAtOnce reports whether a node may be able to read the keys at one instant. For a bucket that the client
@@ -75,17 +80,16 @@ func (c *Client) mayReadAtOnce(keys []string) bool {
 	return bucket == nil || (bucket.Kind == "typed" && (bucket.Home != nil || !slices.ContainsFunc(keys, hasOtherTag)))
 }
 
-// getAtOnce reads the keys with one request. If the node can't serve that, it gets them one by one in the time left.
+// getAtOnce reads the keys with one request. If the node can't serve that, it gets them one by one.
 func (c *Client) getAtOnce(ctx context.Context, keys []string) (map[string]Read, error) {
-	m, within := &pb.Request{Op: pb.Op_OP_GET_MANY}, c.term(ctx)
+	m := &pb.Request{Op: pb.Op_OP_GET_MANY}
 	for _, key := range keys {
 		m.Items = append(m.Items, &pb.Item{Key: []byte(key)})
 	}
-	reply, err := c.newRequest(ctx, within, keys[0], m).send()
+	reply, err := c.newRequest(ctx, c.term(ctx), keys[0], m).send()
 	switch refusalOf(err) {
 	case codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition, codes.Unimplemented:
-		within.isUnderWay = true
-		return forEach(keys, batchCallsMax, func(key string) (Read, error) { return c.getWithin(ctx, within, key) })
+		return c.getEach(ctx, keys)
 	}
 	if err == nil && len(reply.Results) != len(keys) {
 		err = notApplied(codes.Internal, "the node has sent %d results for %d keys: get them one by one",

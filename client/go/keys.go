@@ -19,11 +19,7 @@ func (c *Client) Get(ctx context.Context, key string, options ...Option) (Read, 
 }
 
 func (c *Client) get(ctx context.Context, key string) (Read, error) {
-	return c.getWithin(ctx, c.term(ctx), key)
-}
-
-func (c *Client) getWithin(ctx context.Context, within term, key string) (Read, error) {
-	reply, err := c.newRequest(ctx, within, key, &pb.Request{Op: pb.Op_OP_GET}).send()
+	reply, err := c.newRequest(ctx, c.term(ctx), key, &pb.Request{Op: pb.Op_OP_GET}).send()
 	if err != nil {
 		return Read{}, err
 	}

@@ -192,10 +192,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads many keys at once. The timeout applies to each key. Rejects with BatchError if any key fails.
+   * Reads many keys at once. Rejects with BatchError if any key fails.
    *
-   * In a typed bucket, it reads up to 1,000 keys at one instant if they have one hash tag, or if the bucket is a
-   * together one. `facts.snapshot` of each result tells whether it has.
+   * In a typed bucket, it reads 2 to 1,000 keys with up to 4 MiB of values at one instant, within one timeout, if they
+   * have one hash tag or the bucket is a together one. `facts.snapshot` of each result tells whether it has. Otherwise
+   * it reads each key by itself, with a timeout of its own.
    */
   getMany(keys: Iterable<Bytes>, options?: o.GetOptions): Promise<Read[]> {
     return this.#run("get_many", options, GET, () => {
@@ -204,7 +205,7 @@ export class Client implements AsyncDisposable {
     });
   }
 
-  /** Writes many keys at once, not atomically. Times out and fails as getMany does. */
+  /** Writes many keys at once, not atomically. The timeout applies to each key. Fails as getMany does. */
   putMany(entries: Iterable<readonly [Bytes, Bytes]>, options?: Omit<o.PutOptions, "context">): Promise<Receipt[]> {
     return this.#run("put_many", options, [...TTL, "blind"], () => {
       const pairs = checks.list(entries, "entries").map((entry) => checks.list(entry, "an entry"))
@@ -214,7 +215,7 @@ export class Client implements AsyncDisposable {
     });
   }
 
-  /** Deletes many keys at once, not atomically. Times out and fails as getMany does. */
+  /** Deletes many keys at once, not atomically. The timeout applies to each key. Fails as getMany does. */
   deleteMany(keys: Iterable<Bytes>, options?: o.CallOptions): Promise<Receipt[]> {
     return this.#run("delete_many", options, NONE, () => {
       const names = keysOf(keys);

@@ -19,8 +19,8 @@ const SNAPSHOT_KEYS_MAX = 1000;
 const NO_SNAPSHOT: readonly Code[] = ["INVALID_ARGUMENT", "NOT_FOUND", "FAILED_PRECONDITION", "UNIMPLEMENTED"];
 const COVERS_NO_VALUE = "this context covers no value: read the key, and pass that context";
 
-export async function get(scope: Scope, key: Buffer, resolver?: Resolver, deadline?: number): Promise<Read> {
-  const reply = await new Call(scope, Op.GET, key, undefined, deadline).send();
+export async function get(scope: Scope, key: Buffer, resolver?: Resolver): Promise<Read> {
+  const reply = await new Call(scope, Op.GET, key).send();
   return new Read(key, resolver && reply.values.length > 1 ? resolved(reply, resolver) : reply, reply.nowMs,
     factsOf(reply));
 }
@@ -35,15 +35,15 @@ function mayReadAtOnce(scope: Scope, keys: Buffer[], tag: Buffer): boolean {
 
 /** Reads the keys at one instant where a node can do that, and otherwise one by one. */
 export async function getMany(scope: Scope, keys: Buffer[], resolver?: Resolver): Promise<Read[]> {
-  const [first] = keys, deadline = now() + scope.timeoutMs;
-  if (!first || !mayReadAtOnce(scope, keys, tagOf(first))) return batch(keys, (key) => get(scope, key, resolver));
+  const [first] = keys, oneByOne = () => batch(keys, (key) => get(scope, key, resolver));
+  if (!first || !mayReadAtOnce(scope, keys, tagOf(first))) return oneByOne();
   let replies: Reply[];
   try {
     const items = keys.map((key) => ({ ...Item.empty(), key }));
-    replies = (await new Call(scope, Op.GET_MANY, first, { items }, deadline).send()).results;
+    replies = (await new Call(scope, Op.GET_MANY, first, { items }).send()).results;
   } catch (reason) {
     if (!(reason instanceof HengeError)) throw reason;
-    if (NO_SNAPSHOT.includes(reason.code)) return batch(keys, (key) => get(scope, key, resolver, deadline));
+    if (NO_SNAPSHOT.includes(reason.code)) return oneByOne();
     throw new BatchError(reason, keys.map(() => ({ status: "rejected", reason })));
   }
   const ends = keys.map((key, place) => endOfGet(key, replies[place]));

@@ -129,7 +129,9 @@ export interface RangeOptions extends CallOptions {
 }
 
 /** The options of `countRange` and `deleteRange`. The timeout applies to each step. */
-export interface RangeLoopOptions extends CallOptions, Pick<RangeOptions, "start" | "end"> {
+export interface RangeLoopOptions extends CallOptions, Pick<RangeOptions, "start"> {
+  /** The upper bound, which is excluded. An empty one is refused, because only undefined stands for no bound here. */
+  end?: Bytes;
   /** `error.progress.cursor` of a call with the same prefix and bounds, to go on where that one stopped. */
   cursor?: Uint8Array;
   /** Gets the facts of each step that too few owners have answered. Such a step may have missed keys. */

@@ -32,6 +32,9 @@ function withProgress(error: HengeError, progress: RangeProgress, hasDeleted: bo
 /** Checks and copies the arguments, and returns the work of all steps. `op` is Op.COUNT_RANGE or Op.DELETE_RANGE. */
 export function rangeLoop(op: number, given: Bytes, options: RangeLoopOptions): Work<number> {
   const { prefix, start, end, cursor } = rangeRequest(given, options), { onPartial } = options;
+  if (options.end?.length === 0) {
+    throw invalid("the end is empty, which would select all keys from the start on: give a whole key, or leave it out");
+  }
   const deletes = op === Op.DELETE_RANGE;
   return async (scope) => {
     if (deletes && scope.sites) throw invalid("deleteRange can't wait for other sites: give sites: 0");

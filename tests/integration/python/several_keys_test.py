@@ -93,6 +93,13 @@ class SeveralKeysTest(SdkTest):
             client.get_many(keys)
         self.assertEqual([error.code for error in caught.exception.results.values()], [henge.Code.INTERNAL] * 2)
 
+    def test_an_empty_end_is_refused_in_a_count_and_a_delete(self) -> None:
+        self.client.put("{end}a", b"1")
+        for client in self.clients():
+            for call, end in (client.count_range, b""), (client.delete_range, ""):
+                self.assertRaisesRegex(henge.InvalidArgument, "the end is empty", call, "{end}", end=end)
+            self.assertEqual([item.key for item in client.range("{end}", end="")], [b"{end}a"])
+
     def test_a_put_of_an_absent_key_through_a_codec(self) -> None:
         view = self.client.with_codec(json)
         self.assertTrue(view.put_if("coded", [1], version=0).facts.leased)

@@ -7,7 +7,7 @@ import time
 import tomllib
 from pathlib import Path
 
-from callers import connected
+from callers import Sdk, connected
 from fixture import SdkTest
 from relay import RelayedNodes, Script, pb
 
@@ -62,6 +62,10 @@ class BehaviourTest(SdkTest):
         self.assertTrue(fnmatch.fnmatch(", ".join(sent), ", ".join(row["sent"])), sent)
         if "result" in row:
             self.assertEqual(json.loads(call("result", "-", "-", 0)), row["result"])
+        if row.get("anew") and Sdk.language != "cpp":
+            # The last request has the time of the pauses again. Most of that is left as room for its round trip.
+            before, last = (request.budget_us / 1000 for _, request in script.requests[-2:])
+            self.assertGreater(last - before, row["pause_ms"] / 4)
         if "majority" in row:
             self.assertEqual([request.wants_majority for _, request in script.requests], row["majority"])
         self.assertEqual(sorted(value.decode() for value in direct.get(key).values), row.get("values", ["1"]))

@@ -14,6 +14,7 @@ MIB = 1 << 20
 HOUR_MS = 3_600_000
 TYPED = "typed", "spread"  # The first one is a together bucket.
 ITEMS_MAX, BYTES_MAX, KEYS_MAX = 100, 4 * MIB, 1000
+SNAPSHOT_BYTES_MAX = 4 * MIB
 
 
 def item(kind: str, key: str, value: object = "", ttl_ms: object = "", condition: str = "") -> str:
@@ -175,14 +176,15 @@ class TransactionTest(SdkTest):
         self.assertEqual(sum(len(one.key + one.value) for one in self.client.range("{l}:", bucket="spread")), BYTES_MAX)
 
     def test_a_burst_of_large_transactions_and_the_largest_batch_of_gets(self) -> None:
-        # Together they are more than a frame may hold.
-        items = [item("put", f"{{b}}:#:{i}", f"*{MIB}") for i in range(3)]
-        self.call("many", "spread", f"transact/6/0/{'='.join(items)}", 3 * CALL_MS)
-        self.assertEqual(self.call.tally(3 * CALL_MS), {"ok": 6})
-        keys = [f"{{b}}:{call}:{i}" for call in range(6) for i in range(3)]
-        for count, is_snapshot in (15, True), (17, False):
+        # Each has 1 MiB. Even if the first one leaves alone, the others with their keys exceed a frame of 10 MiB.
+        size = MIB // 4
+        items = [item("put", f"{{b}}:#:{i}", f"*{size}") for i in range(4)]
+        self.call("many", "spread", f"transact/11/0/{'='.join(items)}", 3 * CALL_MS)
+        self.assertEqual(self.call.tally(3 * CALL_MS), {"ok": 11})
+        keys = [f"{{b}}:{call}:{i}" for call in range(11) for i in range(4)]
+        for count, is_snapshot in (SNAPSHOT_BYTES_MAX // size, True), (SNAPSHOT_BYTES_MAX // size + 1, False):
             reads = self.call.result("read-many", "spread", "=".join(keys[:count]), 3 * CALL_MS)
-            self.assertEqual([(len(one["values"][0]), one["snapshot"]) for one in reads], [(MIB, is_snapshot)] * count)
+            self.assertEqual([(len(one["values"][0]), one["snapshot"]) for one in reads], [(size, is_snapshot)] * count)
 
     def test_batches_of_gets_and_pages_show_whole_transactions(self) -> None:
         keys = [f"{{w}}:{i}" for i in range(8)]

@@ -20,11 +20,8 @@ COVERS_NO_VALUE = "this context covers no value: read the key, and pass that con
 def get(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Read]:
     """Reads a key. The result for an absent key has no values, but it has a causal context for a later write."""
     scope, raw = scope.using(options), _checks.key(key)
-    return (yield from get_until(scope, (yield from scope.begin()), raw))
-
-
-def get_until(scope: Scope, deadline: float, key: bytes) -> Steps[Read]:
-    return read_of(key, (yield from Request(scope, deadline, pb.OP_GET, key).send()))
+    deadline = yield from scope.begin()
+    return read_of(raw, (yield from Request(scope, deadline, pb.OP_GET, raw).send()))
 
 
 def put(scope: Scope, key: Key, value: Bytes, *, context: Bytes | None = None, ttl: Seconds | None = None,

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import Unpack
 
 from . import _checks
-from ._errors import Closed, Code, Error, NotApplied, OutcomeUnknown
+from ._errors import Closed, Code, Error, InvalidArgument, NotApplied, OutcomeUnknown
 from ._request import Request
 from ._results import Item, KeyItem, Page
 from ._running import CLOSED
@@ -93,6 +93,7 @@ def count_range(scope: Scope, prefix: _checks.Key, *, start: _checks.Key | None 
     """Returns the number of keys that range() would yield. The node counts in steps, and each step has the timeout.
 
     An error has the `count` so far, and the `cursor` with which the same call goes on. See range() for `on_partial`.
+    An empty `end` raises InvalidArgument, because only None stands for no bound here.
     """
     return _in_steps(scope.using(options), pb.OP_COUNT_RANGE, prefix, start, end, cursor, on_partial)
 
@@ -113,6 +114,9 @@ def _in_steps(scope: Scope, op: pb.Op, prefix: _checks.Key, start: _checks.Key |
     count, cursor, has_deleted, partial = 0, _checks.data(first, "cursor"), False, _PartialReport(scope)
     try:
         key, bounds = _checks.key(prefix, may_be_empty=True), {"start": _bound(start), "end": _bound(end)}
+        if end is not None and not bounds["end"]:
+            raise InvalidArgument("the end is empty, which would select all keys from the start on: give a whole key, "
+                                  "or None for no bound")
         if op == pb.OP_DELETE_RANGE:
             scope.refuse_sites("delete_range()")
         while True:

@@ -71,7 +71,8 @@ final class ManyKeys {
   }
 
   static CompletableFuture<?> loop(Bucket bucket, boolean deletes, String[] parts) {
-    Range range = Range.prefix(parts[0]).between(parts[1], parts[2]).after(NamedCalls.unhex(parts[3]));
+    Range rest = Range.prefix(parts[0]).after(NamedCalls.unhex(parts[3]));
+    Range range = parts[2].isEmpty() ? rest.startingAt(parts[1]) : rest.between(parts[1], parts[2]);
     return (deletes ? bucket.deleteRange(range) : bucket.countRange(range)).thenApply(ManyKeys::describeCount);
   }
 

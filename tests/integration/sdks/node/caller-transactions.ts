@@ -43,7 +43,8 @@ export async function rangeItems(client: Client, prefix: string, keysOnly: boole
 
 export async function loopOverRange(client: Client, method: "countRange" | "deleteRange",
   [prefix, start, end, cursor]: string[]): Promise<unknown> {
-  return { count: await client[method](prefix, { start, end, cursor: Buffer.from(cursor, "hex") }), cursor: "" };
+  const options = { start, end: end === "" ? undefined : end, cursor: Buffer.from(cursor, "hex") };
+  return { count: await client[method](prefix, options), cursor: "" };
 }
 
 /** Returns the result of a call that has failed, if the protocol gives it one. */

@@ -76,6 +76,10 @@ test("a loop over a range refuses the options that it would ignore", async (t) =
   await client.put(prefix, "v");
   await assert.rejects(client.deleteRange(prefix, wrong({ limit: 1 })), /no option "limit"/);
   await assert.rejects(client.deleteRange(prefix, { sites: 1 }), /sites: 0/);
+  for (const call of [() => client.deleteRange(prefix, { end: "" }),
+    () => client.countRange(prefix, { end: new Uint8Array() })]) {
+    await assert.rejects(call, { name: "NotAppliedError", code: "INVALID_ARGUMENT", message: /the end is empty/ });
+  }
   assert.equal(await client.countRange(prefix, { sites: 1 }), 1);
 });
 

@@ -195,7 +195,8 @@ class Call:
 
     async def _in_steps(self, call: Any) -> object:
         prefix, start, end, cursor, *_ = *self._words, "", "", ""
-        return {"count": await ended(call(prefix, start=start, end=end, cursor=bytes.fromhex(cursor))), "cursor": ""}
+        count = await ended(call(prefix, start=start, end=end or None, cursor=bytes.fromhex(cursor)))
+        return {"count": count, "cursor": ""}
 
     def count_range(self) -> object:
         return self._in_steps(self._client.count_range)

@@ -66,16 +66,17 @@ def _at_one_instant(scope: Scope, deadline: float, keys: Sequence[bytes]) -> Ste
 def get_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Steps[dict[K, Read]]:
     """Reads many keys at once. Raises BatchError if any key fails.
 
-    In a typed bucket it reads up to 1,000 keys at one instant, if they have one hash tag or the bucket is a together
-    one. `facts.snapshot` of each result tells whether it did. Other keys are read each by itself, with a timeout each.
+    In a typed bucket it reads 2 to 1,000 keys with up to 4 MiB of values at one instant, within one timeout, if they
+    have one hash tag or the bucket is a together one. `facts.snapshot` of each result tells whether it did. Otherwise
+    it reads each key by itself, with a timeout of its own.
     """
     _checks.several(keys, "keys")
     scope, raw = scope.using(options), {key: _checks.key(key) for key in keys}
     deadline = yield from scope.begin()
-    if not _may_share_an_instant(scope, all_keys := list(raw.values())):
+    all_keys = list(raw.values())
+    reads = (yield from _at_one_instant(scope, deadline, all_keys)) if _may_share_an_instant(scope, all_keys) else None
+    if reads is None:
         return (yield from _batch(scope, {key: _keys.get(scope, one) for key, one in raw.items()}))
-    if (reads := (yield from _at_one_instant(scope, deadline, all_keys))) is None:
-        return (yield from _batch(scope, {key: _keys.get_until(scope, deadline, one) for key, one in raw.items()}))
     first = next((read for read in reads if isinstance(read, Error)), None)
     return _unless_any_failed(dict(zip(raw, reads, strict=True)), first)
 

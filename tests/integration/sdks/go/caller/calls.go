@@ -29,7 +29,8 @@ func (c *caller) call(ctx context.Context, client *henge.Client, name, key strin
 	case "write", "write-over", "write-if", "write-absent", "delete-over", "touch", "persist", "add":
 		return write(ctx, client, name, padded)
 	case "put-many", "get-many", "delete-many":
-		return batch(ctx, client, name, parts)
+		deadline, _ := ctx.Deadline() // The line's timeout is that of each request.
+		return batch(context.WithoutCancel(ctx), client.With(henge.Timeout(time.Until(deadline))), name, parts)
 	case "transact":
 		return transact(ctx, client, parts)
 	case "read-many":

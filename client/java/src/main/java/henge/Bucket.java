@@ -265,18 +265,15 @@ public final class Bucket {
   }
 
   /**
-   * Reads the keys. In a typed bucket it reads up to 1,000 at one instant, if they have one hash tag or the bucket is a
-   * together one. The facts of each read tell with {@code getSnapshot()} whether it has.
+   * Reads the keys. In a typed bucket it reads 2 to 1,000 with up to 4 MiB of values at one instant, within one
+   * timeout, if they have one hash tag or the bucket is a together one. The facts of each read tell with
+   * {@code getSnapshot()} whether it has. Otherwise it reads each key by itself, with a timeout of its own.
    */
   public CompletableFuture<Map<String, Read>> getMany(Collection<String> keys) {
     List<String> all = List.copyOf(keys);
     return run(Operation.GET_MANY, whole -> {
-      Bucket part = partOf(whole);
-      if (!Batch.mayGetAtOnce(whole, all)) {
-        return new Batch<String, Read>(whole, all, 0, part::get).start();
-      }
-      return Batch.getAtOnce(whole, all, () -> new Batch<>(whole, all, 0,
-          key -> new Bucket(calls, part.of.within(whole.left())).get(key)).start());
+      var oneByOne = new Batch<String, Read>(whole, all, 0, partOf(whole)::get);
+      return Batch.mayGetAtOnce(whole, all) ? Batch.getAtOnce(whole, all, oneByOne::start) : oneByOne.start();
     });
   }
 
@@ -319,7 +316,7 @@ public final class Bucket {
   }
 
   /**
-   * Counts the keys of a range, which must have no limit and not be reversed. After a failure,
+   * Counts the keys of a range, which must have no limit and no empty end, and not be reversed. After a failure,
    * {@link HengeException#progress} has the count so far, and the cursor to go on from.
    */
   public CompletableFuture<Range.Count> countRange(Range range) {

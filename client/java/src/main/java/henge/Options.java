@@ -25,10 +25,6 @@ record Options(String bucket, double timeout, int quorum, boolean strict, Long t
     return new Options(bucket, timeout, quorum, strict, ttlMs, sites, resolver, executor, batch);
   }
 
-  Options within(double seconds) {
-    return new Options(bucket, seconds, quorum, strict, ttlMs, sites, resolver, steps, inBatch);
-  }
-
   QuorumMode mode() {
     return strict ? QuorumMode.QUORUM_MODE_STRICT : QuorumMode.QUORUM_MODE_SLOPPY;
   }

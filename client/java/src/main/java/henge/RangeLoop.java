@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 final class RangeLoop {
   private final CompletableFuture<Range.Count> result = new CompletableFuture<>();
   private final RangeRequest range;
+  private final boolean hasEnd;
   private final boolean deletes;
   private volatile Range.Count progress;
   /** Whether a step has deleted keys, or may have done so in an attempt whose reply was lost. */
@@ -21,6 +22,7 @@ final class RangeLoop {
 
   RangeLoop(Range range, Operation operation) {
     this.range = range.request;
+    hasEnd = range.hasEnd;
     deletes = operation == Operation.DELETE_RANGE;
     progress = new Range.Count(0, this.range.getCursor(), Facts.getDefaultInstance());
   }
@@ -44,6 +46,10 @@ final class RangeLoop {
   private void check(Call call) {
     if (range.getLimit() > 0 || range.getReverse()) {
       throw Checks.invalid("a count or a delete of a range takes no limit() and no reversed(): use between()");
+    }
+    if (hasEnd && range.getEnd().isEmpty()) {
+      throw Checks.invalid("the end is empty, which would select all keys from the start on: give a whole key, or use "
+          + "startingAt()");
     }
     Checks.bounds(range.getPrefix(), range.getStart(), range.getEnd(), range.getCursor());
     if (deletes) {
@@ -74,6 +80,9 @@ final class RangeLoop {
         progress.facts().getPartial() ? progress.facts() : reply.getFacts());
     if (reply.getDone()) {
       result.complete(progress);
+    } else if (call.calls().isClosing()) {
+      // The close would break off a further step, whose keys could then not be counted.
+      fail(Calls.closed());
     } else {
       step(call);
     }

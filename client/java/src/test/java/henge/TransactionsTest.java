@@ -99,14 +99,15 @@ class TransactionsTest extends Nodes {
     all.putMany(Map.of(key + 1, bytes("v"), key + 2, bytes("v")));
     Range range = Range.prefix(key);
     for (var call : List.of(plain.deleteRange(range.limit(1)), plain.deleteRange(range.reversed()),
-        plain.withSites(1).deleteRange(range), plain.deleteRange(Range.prefix("")))) {
+        plain.withSites(1).deleteRange(range), plain.deleteRange(Range.prefix("")),
+        plain.deleteRange(range.between(key, "").after(ByteString.EMPTY)), plain.countRange(range.between("", "")))) {
       NotApplied refused = failure(NotApplied.class, call);
       assertEquals(Code.INVALID_ARGUMENT, refused.code());
       assertEquals(0, refused.progress().orElseThrow().count());
     }
     assertEquals(2, all.countRange(range).count());
-    assertEquals(1, all.deleteRange(range.between(key + 2, "")).count());
-    assertEquals(List.of(bytes(key + 1)), all.range(range.keysOnly()).map(Read::key).toList());
+    assertEquals(1, all.deleteRange(range.startingAt(key + 2)).count());
+    assertEquals(List.of(bytes(key + 1)), all.range(range.between(key, "").keysOnly()).map(Read::key).toList());
   }
 
   @Test
