@@ -46,9 +46,8 @@ absl::Status WrongBucketError(const ClientRequest& request, const ClusterState& 
 
 // Returns the error for an operation that only a long job could run.
 absl::Status TooLargeError(const ClientRequest& request) {
-  return absl::FailedPreconditionError(HasItems(request.op)
-                                           ? "the present values of the keys are too large for one call: name fewer"
-                                           : "the string has over 16 MiB: read it with GETRANGE");
+  if (HasItems(request.op)) return PresentValuesTooLarge();
+  return absl::FailedPreconditionError("the string has over 16 MiB: read it with GETRANGE");
 }
 
 // Makes the client's reply from the `replies` to its job. It drops a delay that the sequencer has asked for, which an

@@ -38,8 +38,6 @@ class RangeLoop {
               .cursor = bounds.cursor,
               .consistency = request_.consistency,
               .patient = request_.patient};
-    // The quorum of a delete is its W. Its pages have the bucket's R.
-    if (deletes()) query_.consistency = {.mode = request_.consistency.mode};
     const MonotonicTime now = Now();
     const MonotonicTime latest = std::min(deadline_, request_.valid_until.value_or(deadline_));
     until_ = now + std::min(kLoopTime, (latest - now) / 2);
@@ -104,6 +102,8 @@ class RangeLoop {
     query.budget = TimeLeft();
     // A delete in a versioned bucket needs the contexts.
     query.keys_only = typed || !deletes();
+    // The quorum of such a delete is its W. Its pages have the bucket's R.
+    if (!query.keys_only) query.consistency = {.mode = request_.consistency.mode};
     if (typed) co_return co_await RunTypedRange(&core_, std::move(query));
     Completion<RangeResult> page;
     core_.cluster.ReadRange(std::move(query), [page](RangeResult&& read) mutable { page.Set(std::move(read)); });

@@ -55,16 +55,14 @@ absl::Status CheckBounds(const RangeQuery& query, bool together) {
                                                  ": the start is the lower bound, also in reverse"));
 }
 
-absl::Status CheckHasRanges(const ClusterState& state, const std::string& name) {
-  const Bucket* const bucket = state.FindBucket(name);
-  if (bucket == nullptr) return NoSuchBucket(state, name);
-  if (bucket->cache.has_value() || (!bucket->typed && bucket->linearizable())) {
-    const char* instead = bucket->typed ? "keep the keys in a sorted set and use ZRANGE" : "use a scan with the prefix";
-    return absl::InvalidArgumentError(absl::StrCat("a range needs a versioned or a typed bucket, and '", bucket->name,
-                                                   "' is ", bucket->typed ? "a cache: " : "linearizable: ", instead));
+absl::Status CheckHasRanges(const Bucket& bucket, ReleaseLevel level) {
+  if (bucket.cache.has_value() || (!bucket.typed && bucket.linearizable())) {
+    const char* instead = bucket.typed ? "keep the keys in a sorted set and use ZRANGE" : "use a scan with the prefix";
+    return absl::InvalidArgumentError(absl::StrCat("a range needs a versioned or a typed bucket, and '", bucket.name,
+                                                   "' is ", bucket.typed ? "a cache: " : "linearizable: ", instead));
   }
-  if (bucket->typed) return CheckFeature("a range in a typed bucket", kLevelOfTransactions, state.level);
-  return CheckFeature("a range", kLevelOfRanges, state.level);
+  if (bucket.typed) return CheckFeature("a range in a typed bucket", kLevelOfTransactions, level);
+  return CheckFeature("a range", kLevelOfRanges, level);
 }
 
 // Returns a bound that is greater than all keys with `prefix`, and than no other key that follows them.
@@ -119,8 +117,9 @@ absl::Status ResumeAtCursor(std::string_view sealed, RangePlan* plan) {
 
 absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring) {
   const Bucket* const bucket = ring.state().FindBucket(query.bucket);
-  HENGE_RETURN_IF_ERROR(CheckBounds(query, bucket != nullptr && bucket->tablets.is_together()));
-  HENGE_RETURN_IF_ERROR(CheckHasRanges(ring.state(), query.bucket));
+  if (bucket == nullptr) return NoSuchBucket(ring.state(), query.bucket);
+  HENGE_RETURN_IF_ERROR(CheckHasRanges(*bucket, ring.state().level));
+  HENGE_RETURN_IF_ERROR(CheckBounds(query, bucket->tablets.is_together()));
   RangePlan plan;
   plan.keys = {.bucket = bucket->id,
                .start = query.start.empty() ? query.prefix : query.start,

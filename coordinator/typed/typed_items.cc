@@ -14,6 +14,7 @@
 #include "core/model/ring/stored_key.h"
 #include "redis/arguments.h"
 #include "redis/sessions/sdk_commands.h"
+#include "sequencer/model/job_failures.h"
 
 namespace henge {
 namespace {
@@ -111,9 +112,10 @@ absl::Status AppendItem(const ClientRequest& request, const RequestItem& item, c
 // Converts the error reply of either command. That of a transaction may end with the number of an item.
 absl::Status RefusalOfItems(const ClientRequest& request, const std::string& error, uint32_t* failed_item) {
   if (error == kSdkTooLarge) {
-    return absl::FailedPreconditionError(absl::StrCat("the values have over ", kGetManyBytesMax >> 20,
+    return absl::FailedPreconditionError(absl::StrCat("the values have over ", kTransactionBytesMax >> 20,
                                                       " MiB, too much for one instant: get the keys one by one"));
   }
+  if (error.starts_with(kKeysTooLargeError)) return PresentValuesTooLarge();
   const std::string code = error.substr(0, error.find(' '));
   const int64_t number = ParseRedisInteger(error.substr(std::min(error.size(), code.size() + 1))).value_or(0);
   if (number < 1 || number > std::ssize(request.items)) return StatusOfErrorReply(error);
@@ -126,6 +128,11 @@ absl::Status RefusalOfItems(const ClientRequest& request, const std::string& err
 }
 
 }  // namespace
+
+absl::Status PresentValuesTooLarge() {
+  return absl::FailedPreconditionError(
+      "the present values of the keys take over 128 MiB, too much for one call: name fewer");
+}
 
 absl::Status NeedsTypedBucket(const ClientRequest& request, const Bucket& bucket) {
   const char* const kind = bucket.cache.has_value() ? "a cache" : KindOf(bucket);

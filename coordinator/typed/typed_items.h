@@ -14,6 +14,9 @@ namespace henge {
 // Returns the error for `request` in a bucket that is not a typed one. It names the right kind.
 absl::Status NeedsTypedBucket(const ClientRequest& request, const Bucket& bucket);
 
+// Returns the error for items whose keys hold more than one job may load or replace.
+absl::Status PresentValuesTooLarge();
+
 // Returns the job for a kTransact or a kGetMany. If an error is about one item, `failed_item` becomes its number.
 absl::StatusOr<CommandJob> JobOfItems(const ClientRequest& request, const OperationPlace& place, uint32_t* failed_item);
 

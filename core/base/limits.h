@@ -47,9 +47,8 @@ inline constexpr int kBatchItemsMax = 1024;
 // A transaction of the client API. Its bytes are those of its keys, values and contexts.
 inline constexpr size_t kTransactionItemsMax = 100;
 inline constexpr size_t kTransactionBytesMax = size_t{4} << 20;
-// A read of several keys at one instant. Its bytes are those of the values.
+// A read of several keys at one instant. Its values may have kTransactionBytesMax.
 inline constexpr size_t kGetManyKeysMax = 1000;
-inline constexpr size_t kGetManyBytesMax = size_t{16} << 20;
 
 // The limits of a cluster state.
 inline constexpr size_t kMembersMax = 1024;

@@ -111,7 +111,8 @@ void RunSdkGetMany(CommandCall& call) {
   const auto keys = std::span(call.words).subspan(1);
   size_t bytes = 0;
   for (const std::string& key : keys) bytes += call.keys.TypeOf(key) == KeyType::kString ? call.keys.TextSize(key) : 0;
-  if (bytes > kGetManyBytesMax) return call.reply.Error(kSdkTooLarge);
+  // One reply is as large as a transaction at most. On a slow link, a client would take a longer wait for a dead node.
+  if (bytes > kTransactionBytesMax) return call.reply.Error(kSdkTooLarge);
   call.reply.Array(3 * keys.size());
   for (const std::string& key : keys) {
     call.reply.Integer(call.keys.VersionOf(key));

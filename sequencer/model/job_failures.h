@@ -15,6 +15,9 @@ inline absl::Status StillLoadingError() {
   return absl::DeadlineExceededError("a large key is still being loaded into memory: try again in a moment");
 }
 
+// The beginning of the error reply to a job whose keys take too much memory to be loaded together.
+inline constexpr char kKeysTooLargeError[] = "ERR the keys of a command, transaction or script may take at most ";
+
 inline absl::Status NoRoomForMessagesError() {
   return absl::ResourceExhaustedError(
       "too many published messages wait for a member with subscribers, and nothing was changed: retry after the delay");

@@ -51,7 +51,7 @@ std::vector<RangeDraft::Candidate> RangeDraft::Candidates() const {
   return all;
 }
 
-JobPage RangeDraft::Page(Reader read) const {
+JobPage RangeDraft::Page(int64_t now_ms, Reader read) const {
   JobPage page{.last = last_, .done = done_};
   if (forgot_writes_ && (page.done || asked_.keys.Before(LastWritten(), page.last))) {
     page.last = LastWritten();
@@ -62,7 +62,7 @@ JobPage RangeDraft::Page(Reader read) const {
   for (const Candidate& candidate : Candidates()) {
     if (!page.done && asked_.keys.Before(page.last, *candidate.key)) break;
     std::optional<JobPage::Entry> entry = candidate.stored == nullptr ? read(*candidate.key) : *candidate.stored;
-    if (!entry.has_value()) continue;
+    if (!entry.has_value() || (entry->expires_at_ms != 0 && entry->expires_at_ms <= now_ms)) continue;
     const size_t with_entry = bytes + entry->Bytes();
     const bool fits =
         page.entries.size() < asked_.keys.limit && bytes < asked_.bytes_max && with_entry <= kPageBytesMax;

@@ -47,9 +47,9 @@ class RangeDraft {
   // Notes that all stored keys up to the client's key `last` have been added, or all of the range if `done`.
   void Cover(std::string_view last, bool done);
 
-  // Returns the page. `read` returns the present state of a client's key, or nullopt if it is absent.
+  // Returns the page as of `now_ms`. `read` returns the present state of a client's key, or nullopt if it is absent.
   using Reader = absl::FunctionRef<std::optional<JobPage::Entry>(const std::string& key)>;
-  JobPage Page(Reader read) const;
+  JobPage Page(int64_t now_ms, Reader read) const;
 
  private:
   struct Listed {

@@ -66,7 +66,7 @@ struct JobPage {
 
     static auto Fields(auto& m) { return std::tie(m.name, m.value); }
   };
-  // A live key. If the job asks only for keys, the other members keep their defaults.
+  // A live key. If the job asks only for keys, its type is empty, and the other members don't count.
   struct Entry {
     std::string key;        // As clients name it.
     std::string type = {};  // As TYPE names it.

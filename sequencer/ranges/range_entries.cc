@@ -47,10 +47,9 @@ std::optional<JobPage::Entry> EntryOfRecord(std::string key, VersionedValue stor
   TypedValue& value = stored.value;
   const bool is_emptied = IsCollection(value.type) && value.pages == 0 && value.fields.empty();
   if (!value.IsLiveAt(now_ms) || is_emptied) return std::nullopt;
-  JobPage::Entry entry{.key = std::move(key)};
+  JobPage::Entry entry{.key = std::move(key), .expires_at_ms = value.expires_at_ms};
   if (keys_only) return entry;
   entry.type = NameOf(value.type);
-  entry.expires_at_ms = value.expires_at_ms;
   entry.version = stored.version;
   if (value.type == KeyType::kString && !value.in_pieces) {
     entry.text = std::move(value.text);

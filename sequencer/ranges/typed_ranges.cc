@@ -136,7 +136,8 @@ void TypedSequencer::RunRange(const Job& job, JobKeyspace& keys) {
   keys.BeginCommand();
   keys.BeginCall(*FindKeyCommand("get"));
   const bool keys_only = job.commands().range->keys_only;
-  const JobPage page = job.draft->Page([&](const std::string& key) { return EntryInMemory(key, keys, keys_only); });
+  const JobPage page =
+      job.draft->Page(keys.now_ms(), [&](const std::string& key) { return EntryInMemory(key, keys, keys_only); });
   keys.EndCommand(page.Encode(), &job.result());
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "core/runtime/read_budget.h"
 #include "sequencer/typed/job_keyspace.h"
 #include "sequencer/typed/key_loader.h"
@@ -48,7 +49,7 @@ struct TypedJob {
   size_t commands_max = SIZE_MAX;  // The maximum number of commands that one run may begin.
   int cold_runs = 0;               // Counts the runs that have met keys that were not loaded.
   size_t keys_of_cold_runs = 0;
-  // The time and the seed are the same in every run, so that a script asks for the same keys again.
+  // The seed is the same in every run, and so is the time of a script, so that it asks for the same keys again.
   int64_t now_ms = 0;
   uint64_t seed = 0;
   std::vector<LoadedKeyPtr> held = {};
@@ -83,6 +84,17 @@ struct TypedJob {
   JobResult& result() const { return call->reply.result; }
   bool mutates() const { return IsMutation(call->request.op); }
   bool HasRun() const { return stage == Stage::kAwaitsMajority || stage == Stage::kEnded; }
+
+  // While a job waits, another one may end a key that has expired. With its old time, the job would find that key gone,
+  // and another one with the same expiry alive. Only two kinds of job take that risk, since they might otherwise never
+  // end: a script, whose keys may depend on the time, and one that has waited for the removal of expired fields.
+  bool KeepsItsTime() const {
+    const auto is_script = [](const CommandWords& words) {
+      return !words.empty() &&
+             (absl::StartsWithIgnoreCase(words[0], "eval") || absl::StartsWithIgnoreCase(words[0], "fcall"));
+    };
+    return stage == Stage::kHasOverdue || std::ranges::any_of(commands().commands, is_script);
+  }
 
   MonotonicTime BeginBy() const { return std::min(call->deadline, call->request.valid_until.value_or(call->deadline)); }
   // Returns the end of a pause that lasts at most `most`, and still leaves the job time to begin.

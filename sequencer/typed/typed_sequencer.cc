@@ -82,7 +82,9 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
   job.now_ms = core_.env.clock.WallNow().time_since_epoch().count();
   while (status.ok() && !job.HasRun()) {
     status = TryToRun(&job);
-    if (status.ok() && !job.HasRun()) status = co_await AwaitNextRun(&job);
+    if (!status.ok() || job.HasRun()) break;
+    status = co_await AwaitNextRun(&job);
+    if (!job.KeepsItsTime()) job.now_ms = std::max(job.now_ms, core_.env.clock.WallNow().time_since_epoch().count());
   }
   if (job.has_long_turn) EndLongTurn(&job);
   if (!status.ok()) {
@@ -210,8 +212,7 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
   if (!job->commands().transaction && std::min(job->commands().commands.size(), job->commands_max) > 1) {
     job->commands_max = 1;
   } else {
-    const std::string error = absl::StrCat("ERR the keys of a command, transaction or script may take at most ",
-                                           bytes_max >> 20, " MiB of memory: name fewer");
+    const std::string error = absl::StrCat(kKeysTooLargeError, bytes_max >> 20, " MiB of memory: name fewer");
     job->result() = {.replies = std::vector(1, ErrorReply(error))};
     job->stage = Stage::kHasResult;
   }

@@ -164,7 +164,8 @@ bool Connection::Send(CallPtr& call, SteadyTime now, When when) {
 
 SteadyTime Connection::ValidUntil(const Call& call, SteadyTime now, SteadyTime due) const {
   // A step of a range that began later would still be deleting while another node takes it over.
-  if (IsRangeOp(call.op) && due < call.deadline) return due - kRangeStepTime;
+  // If it has no time for a failover, it leaves half of its time for a retry after a lost connection.
+  if (IsRangeOp(call.op)) return due < call.deadline ? due - kRangeStepTime : now + (due - now) / 2;
   if (!call.replace) return due;
   const SteadyDuration longest =
       BackoffAfter(call.moves, SteadyDuration(RetryPolicy().patience), kPatienceDoublingsMax);

@@ -347,6 +347,14 @@ void Dispatcher::RetryOrEnd(IoLoop& loop, CallPtr call, const AttemptFailure& fa
   SteadyDuration left = call->deadline - SteadyClock::now();
   if (failure.cause == AttemptFailure::Cause::kAnswered) left -= call->time_for_answer;
   const RetryVerdict verdict = DecideRetry(options_.retry, failure, call->attempts, left, random_.Next());
+  // The caller may write into the range once the call has ended, so the lost step must be over by then.
+  if (!verdict.retry && call->op == ClientOp::kDeleteRange && failure.valid_for > SteadyDuration::zero()) {
+    loop.RunAt(SteadyClock::now() + failure.valid_for,
+               [this, call = std::move(call), status = std::move(status)]() mutable {
+                 End(std::move(call), std::move(status));
+               });
+    return;
+  }
   if (!verdict.retry) return EndSoon(loop, std::move(call), std::move(status));
   call->last_error = std::move(status);
   call->tokens = 0;

@@ -85,6 +85,24 @@ class TogetherTest(SdkTest):
         self.assertEqual({key: one.type for key, one in found.items() if one.members_omitted},
                          {kind: kind for kind in ("list", "set", "stream", "zset")})
 
+    def test_keys_that_expire_together_leave_a_page_together(self) -> None:
+        def read_first_key(key: str) -> None:
+            """A read of an expired key ends that one key by a write."""
+            while self.redis("EXISTS", key):
+                pass
+
+        def count(prefix: str) -> None:
+            while found := self.shop.count_range(prefix):
+                self.assertEqual(found, 100)
+
+        with ThreadPoolExecutor(4) as pool:
+            for number in range(15):
+                prefix = f"{{e}}:{number}:"
+                self.shop.transact([henge.Put(f"{prefix}{i:03}", b"v" * 2000, ttl=0.06) for i in range(100)])
+                reading = pool.submit(read_first_key, f"{prefix}000")
+                for one in [reading, *(pool.submit(count, prefix) for _ in range(3))]:
+                    one.result()
+
     def test_a_large_key_counts_once_and_leaves_nothing_behind(self) -> None:
         names = ["hash", "list", "set", "stream", "string", "zset"]
         keys = [f"{{l}}:{name}" for name in names]

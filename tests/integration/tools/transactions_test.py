@@ -51,6 +51,8 @@ class TransactionsTest(unittest.TestCase):
             self.refusal(HINDERED, bucket, "transact", "check", "{u7}:order", "if-unchanged", seen)
             self.henge(bucket, "transact", "check", "{u7}:order", "if-unchanged", sent["items"][0]["context"])
             self.assertEqual(self.henge(bucket, "range", "{u7}"), "{u7}:n\n{u7}:order\n")
+            self.henge(bucket, "transact", "--escaped", "-", text="put {e}\\x43 'a\\x44'\n")
+            self.assertEqual(self.henge(bucket, "get", "{e}C").strip(), "aD")
         self.assertIn("typed", self.refusal(USAGE, "default", *place))
         self.assertIn("hash tag", self.refusal(USAGE, "spread", "transact", "incr", "{a}", "incr", "{b}"))
 

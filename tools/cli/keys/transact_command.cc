@@ -45,7 +45,8 @@ struct TransactFlags {
 };
 
 absl::Status ReadTransactLine(const std::string& line, bool escaped, std::vector<TransactItem>* items) {
-  HENGE_ASSIGN_OR_RETURN(std::vector<std::string> words, SplitWords(line));
+  HENGE_ASSIGN_OR_RETURN(std::vector<std::string> words,
+                         SplitWords(line, escaped ? Backslashes::kKept : Backslashes::kDropped));
   for (std::string& word : words) {
     if (!escaped) break;
     HENGE_ASSIGN_OR_RETURN(word, Unescape(word));
@@ -106,7 +107,9 @@ void PrintTransactForPeople(Context& context, const std::vector<TransactItem>& i
 ExitCode ReportTransactFailure(Context& context, const TransactResult& result) {
   const ExitCode code = context.Fail(result.status);
   if (result.outcome == Outcome::kUnknown) {
-    context.Say("the transaction may still take effect, as a whole: read its keys before you repeat it");
+    context.Say(
+        "the transaction may still take effect, as a whole: repeat it only if it has a condition that its first run "
+        "would break");
   }
   return code;
 }

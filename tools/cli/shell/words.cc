@@ -19,7 +19,7 @@ struct Split {
   bool in_word = false;    // likewise: the last word may go on
 };
 
-Split SplitLine(std::string_view line) {
+Split SplitLine(std::string_view line, Backslashes backslashes = Backslashes::kDropped) {
   Split split;
   char quote = '\0';
   for (size_t i = 0; i < line.size(); ++i) {
@@ -40,6 +40,7 @@ Split SplitLine(std::string_view line) {
     } else if (quote == '\0' && (c == '\'' || c == '"')) {
       quote = c;
     } else if (c == '\\' && next != '\0' && (quote == '\0' || (quote == '"' && (next == '"' || next == '\\')))) {
+      if (backslashes == Backslashes::kKept) split.words.back() += c;
       split.words.back() += next;
       ++i;
     } else {
@@ -111,8 +112,8 @@ std::vector<std::string> Following(const CLI::App& app, const std::vector<std::s
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> SplitWords(std::string_view line) {
-  Split split = SplitLine(line);
+absl::StatusOr<std::vector<std::string>> SplitWords(std::string_view line, Backslashes backslashes) {
+  Split split = SplitLine(line, backslashes);
   if (split.in_quotes) return absl::InvalidArgumentError("a quote has no end: write \\' or \\\" for a quote itself");
   return std::move(split.words);
 }

@@ -120,7 +120,7 @@ const (
 	// condition of an item doesn't hold, the code is 10 (ABORTED). Reply.failed_item names the item of any refusal.
 	Op_OP_TRANSACT Op = 14
 	// Reads the keys of up to 1,000 `items` at one instant. With code 9 (FAILED_PRECONDITION) the node can't, for example
-	// because their values exceed 16 MiB: get the keys one by one then.
+	// because their values exceed 4 MiB: get the keys one by one then.
 	Op_OP_GET_MANY Op = 15
 	// Counts the live keys of the range whose prefix is `key`, in a versioned or typed bucket. The node goes on for a
 	// quarter of a second at most, and tells how far it has come in Reply.number, cursor and done. Call again with that

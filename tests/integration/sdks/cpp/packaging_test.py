@@ -1,4 +1,4 @@
-"""Installs the C++ SDK as its page says, and builds and runs the page's examples, one with OpenTelemetry's own headers."""
+"""Installs the C++ SDK as its page says, and builds and runs the page's examples, one with OpenTelemetry's headers."""
 
 import re
 import sys

@@ -17,6 +17,7 @@ using Keys = std::map<std::string, std::string>;
 using Shown = std::vector<std::pair<std::string, std::string>>;
 
 constexpr BucketId kBucket(7);
+constexpr int64_t kNowMs = 1000;
 constexpr char kTag[] = "{xy}";
 
 JobRange Asked(uint32_t limit, bool reverse = false) {
@@ -26,7 +27,7 @@ JobRange Asked(uint32_t limit, bool reverse = false) {
 RecordKey Stored(const std::string& key, BucketId bucket = kBucket) { return {PartitionId(1), bucket, kTag + key}; }
 
 JobPage PageOf(const RangeDraft& draft, const Keys& memory) {
-  return draft.Page([&memory](const std::string& key) -> std::optional<JobPage::Entry> {
+  return draft.Page(kNowMs, [&memory](const std::string& key) -> std::optional<JobPage::Entry> {
     if (!memory.contains(key)) return std::nullopt;
     return JobPage::Entry{.key = key, .text = memory.at(key)};
   });
@@ -50,6 +51,14 @@ TEST(RangeDraftTest, T69WrittenKeysComeFromMemoryAndTheOthersFromTheStore) {
   EXPECT_THAT(ShownBy(page),
               ElementsAre(Pair("k1", "stored"), Pair("k2", "new"), Pair("k3", "new"), Pair("k5", "new")));
   EXPECT_TRUE(page.done);
+}
+
+TEST(RangeDraftTest, AKeyThatHasExpiredSinceItWasReadIsLeftOut) {
+  RangeDraft draft(Asked(10), kTag);
+  draft.Add({.key = "k1", .expires_at_ms = kNowMs});
+  draft.Add({.key = "k2", .expires_at_ms = kNowMs + 1});
+  draft.Cover("", /*done=*/true);
+  EXPECT_THAT(ShownBy(PageOf(draft, {})), ElementsAre(Pair("k2", "")));
 }
 
 TEST(RangeDraftTest, AWrittenKeyBehindTheStoredRecordsWouldSkipOthers) {
