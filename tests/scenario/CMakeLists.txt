@@ -8,6 +8,6 @@ henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_search henge
          LinearizableSeedsTest.* Rules/LinearizablePlantedTest.* TypedSeedsTest.* Rules/TypedPlantedTest.*
          CacheSeedsTest.* RangeSeedsTest.* Gossip.SevenDays* GossipNodeTest.I17_TheSweep* GossipNodeTest.H39_APartitionOfHalf*
          LwwScenarioTest.H45* EntropyScenarioTest.ALeafThatMisses* UpdateScenarioTest.I10SharedLeases*
-         ReplaceSeedsTest.* MessageSeedsTest.*
+         ReplaceSeedsTest.* MessageSeedsTest.* ShopSeedsTest.* Rules/ShopPlantedTest.* SiteOrdersTest.*
          PlantedBugTest.I7ReapingWithout* HintsTest.H17Unsynced* HintMarksTest.P18MarksOutlive* SeedsTest.TwoRuns*
     Many/SiteSeedsTest.* Many/StorySeedsTest.* Rules/SitePlantedTest.* SitesTest.*TenMinutes* ReplicaChangeScenario.AllKinds*)

@@ -25,6 +25,19 @@ TEST(RefusalTest, I23NoRequestFailsWhoseOwnersCouldServeIt) {
   EXPECT_GT(persisted, 100) << "no request had to persist";
 }
 
+TEST(RefusalTest, I23NoRequestFailsThatCountsOrDeletesARange) {
+  for (uint64_t seed = 1; seed <= static_cast<uint64_t>(Outage::kLast) + 1; ++seed) {
+    RefusalRunOptions options = RefusalRunOptions::FromSeed(seed);
+    options.uses_ranges = true;
+    options.clients = 6;
+    // A page that needs all owners may miss the return of one that has lost power.
+    options.quorum_max = 2;
+    const RefusalRunResult result = RunThroughOutages(options);
+    for (const Violation& found : result.violations) ADD_FAILURE() << "seed " << seed << ": " << found.what;
+    EXPECT_GT(result.requests, 150) << "seed " << seed;
+  }
+}
+
 // All three owners of a key are gone, and a put, a get and a delete go on with the two nodes that are left.
 TEST(RefusalTest, P14AKeyWithoutItsOwnersIsReadFromItsStandIns) {
   Scene s;

@@ -80,15 +80,22 @@ TEST(SeedsTest, I12AVersionThatNoStoreHasShownIsDurableByItsDot) {
   EXPECT_TRUE(result.violations.empty()) << Show(result);
 }
 
+// Leaves out the shops, whose clients would give the seed another history.
+RunResult RunPlainWrites(uint64_t seed) {
+  WorldOptions options = WorldOptions::FromSeed(seed, Profile::kPlainWrites);
+  options.shops = false;
+  return RunWorld(options);
+}
+
 // In a last-writer-wins bucket, a conditional put lost against the retry of the value that it had read (I53).
 TEST(SeedsTest, P65AConditionalPutPassesTheStampOfARetry) {
-  const RunResult result = RunWorld(WorldOptions::FromSeed(247, Profile::kPlainWrites));
+  const RunResult result = RunPlainWrites(247);
   EXPECT_TRUE(result.violations.empty()) << Show(result);
 }
 
 // A put was forwarded over a new connection, without a time limit, and replaced a put that came after its ack (I53).
 TEST(SeedsTest, P8APutWithoutATimeLimitIsNotForwardedLate) {
-  const RunResult result = RunWorld(WorldOptions::FromSeed(57, Profile::kPlainWrites));
+  const RunResult result = RunPlainWrites(57);
   EXPECT_TRUE(result.violations.empty()) << Show(result);
 }
 

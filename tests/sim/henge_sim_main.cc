@@ -90,6 +90,7 @@ struct Totals {
   uint64_t tablets_split = 0;
   uint64_t replicas_raised = 0, replicas_lowered = 0;  // seeds
   uint64_t range_pages = 0;
+  ShopCounts shops = {};
 
   void Add(const Totals& o) {
     seeds += o.seeds, acked += o.acked, mutations += o.mutations, reads += o.reads, events += o.events;
@@ -114,26 +115,10 @@ struct Totals {
     tablets_split += o.tablets_split;
     replicas_raised += o.replicas_raised, replicas_lowered += o.replicas_lowered;
     range_pages += o.range_pages;
+    shops.Add(o.shops);
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
-
-// None if no profile has this name.
-std::optional<Profile> ParseProfile(std::string_view name) {
-  if (name == "churn") return Profile::kChurn;
-  if (name == "hot-keys") return Profile::kHotKeys;
-  if (name == "updates") return Profile::kUpdates;
-  if (name == "ranges") return Profile::kRanges;
-  if (name == "plain-writes") return Profile::kPlainWrites;
-  if (name == "linearizable") return Profile::kLinearizable;
-  if (name == "typed") return Profile::kTyped;
-  if (name == "collections") return Profile::kCollections;
-  if (name == "caches") return Profile::kCaches;
-  if (name == "swaps") return Profile::kSwaps;
-  if (name == "everything") return Profile::kEverything;
-  if (name == "messages") return Profile::kMessages;
-  return std::nullopt;
-}
 
 bool ParseNumber(std::string_view text, uint64_t* out) {
   const char* end = text.data() + text.size();
@@ -261,6 +246,7 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
   t.replicas_raised = r.replicas_raised > 0 ? 1 : 0;
   t.replicas_lowered = r.replicas_lowered > 0 ? 1 : 0;
   t.range_pages = r.ranges_checked;
+  t.shops = r.shops;
   if (!r.violations.empty()) ShowViolations(r, options, args);
   if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, Describe(options).c_str(), r.fingerprint);
   if (args.single || seed % kDoubleRunEvery == 0) {
@@ -398,6 +384,7 @@ int Sweep(const Arguments& args) {
   const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   std::printf("%lu of %lu seeds in %.1f s: %.1f seeds/s on %d jobs\n", all.seeds, args.last - args.first + 1, took,
               static_cast<double>(all.seeds) / took, args.jobs);
+  std::printf("%s", all.shops.Describe().c_str());
   int missed = 0;
   if (ParseProfile(args.profile) == Profile::kMessages) {
     std::printf("%lu of %lu messages acknowledged; %lu events\n", all.acked, all.mutations, all.events);

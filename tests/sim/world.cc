@@ -19,6 +19,7 @@
 #include "tests/sim/cluster/release_check.h"
 #include "tests/sim/cluster/sim_node.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/orders/world_shops.h"
 #include "tests/sim/provocations.h"
 #include "tests/sim/ranges/range_workload.h"
 #include "tests/sim/workloads/backup_workload.h"
@@ -88,6 +89,7 @@ class World {
   std::unique_ptr<SequencedWorkload> sequenced_;  // null in runs without one
   std::unique_ptr<TypedWorkload> typed_;          // as well
   std::unique_ptr<RangeWorkload> ranges_;
+  std::unique_ptr<WorldShops> shops_;
   std::unique_ptr<StateWorkload> state_;
   std::unique_ptr<TopologyWorkload> topology_;
   std::unique_ptr<BackupWorkload> backups_;
@@ -135,6 +137,7 @@ World::World(const WorldOptions& options, const std::function<void(const std::st
   operators.changes_replicas &= options_.bug == PlantedBug::kNone || options_.bug == PlantedBug::kUngatheredCopies;
   topology_ = std::make_unique<TopologyWorkload>(operators, options_.seed, options_.duration, topology);
   ranges_ = std::make_unique<RangeWorkload>(options_, topology, &result_);
+  shops_ = std::make_unique<WorldShops>(options_, topology, monitor_, &result_);
   if (options_.sequenced.clients > 0) {
     sequenced_ = std::make_unique<SequencedWorkload>(options_.sequenced, options_.seed, topology,
                                                      [this] { return workload_->Keys(); });
@@ -177,6 +180,7 @@ void World::AddNode(SimNodeOptions n) {
   nodes_.back()->ShowLines([this](const std::string& line) {
     result_.deaths += line.find(" MemberDead ") != std::string::npos ? 1 : 0;
     result_.typed.CountEvent(line);
+    result_.shops.CountEvent(line);
     if (updates_ != nullptr) updates_->NoteLine(line);
     if (show_) show_(line);
   });
@@ -375,6 +379,7 @@ void World::JudgeAtRest(SimTime healed_at) {
     if (sequenced_ != nullptr) sequenced_->Finish(&result_.violations);
     if (typed_ != nullptr) typed_->Finish();
     ranges_->Finish();
+    shops_->Finish();
     provocations_->Finish(&result_.violations);
     EntropyCheck(scheduler_, nodes_, ring_, UsedPartitions()).CheckTrees(&result_.violations);
     for (auto& node : nodes_) {
@@ -411,6 +416,7 @@ RunResult World::Run() {
   for (Workload* workload : Workloads()) workload->Start();
   updates_->Start();
   ranges_->Start();
+  shops_->Start();
   replaces_->Start();
   state_->Start();
   topology_->Start();

@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/model/ring/cluster_state.h"
 #include "membership/model/gossip/swim.h"
@@ -16,6 +18,7 @@
 #include "tests/sim/checkers/monitor.h"
 #include "tests/sim/cluster/handoff_check.h"
 #include "tests/sim/cluster/planted_bug.h"
+#include "tests/sim/orders/shop_place.h"
 #include "tests/sim/plain/replace_workload.h"
 #include "tests/sim/seams/sim_network.h"
 #include "tests/sim/workloads/backup_workload.h"
@@ -71,6 +74,9 @@ enum class Profile : uint8_t {
   kMessages,      // clients publish and subscribe (I57): RunMessages, which takes only the seed and the bug
 };
 
+// Returns nothing if no profile has this name.
+std::optional<Profile> ParseProfile(std::string_view name);
+
 struct WorldOptions {
   uint64_t seed = 0;
   uint32_t nodes = 3;
@@ -90,6 +96,9 @@ struct WorldOptions {
   StateWorkloadOptions state;
   TopologyWorkloadOptions topology;
   int range_clients = 0;
+  bool shops = false;  // the clients of orders/shops.h work, in the typed bucket or else in the versioned ones
+  // Of the planted bugs only their own lets them work, unless this is set: the tests know which seeds show the others.
+  bool shops_with_any_bug = false;
   int backups = 0;  // that operators take and restore
   PlantedBug bug = PlantedBug::kNone;
   bool blackout_at_rest = false;  // all nodes lose power once more before the last reads
@@ -126,6 +135,7 @@ struct RunResult {
   uint64_t replaces_acked = 0;
   SequencedCounts sequenced;
   TypedCounts typed;
+  ShopCounts shops;
   uint64_t ranges_checked = 0, range_keys_checked = 0;
   uint64_t full_disks = 0;
   HintLedgerFigures hints;                         // I15

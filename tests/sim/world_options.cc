@@ -293,6 +293,22 @@ bool MayChangeReplicas(const WorldOptions& o) {
 
 }  // namespace
 
+std::optional<Profile> ParseProfile(std::string_view name) {
+  if (name == "churn") return Profile::kChurn;
+  if (name == "hot-keys") return Profile::kHotKeys;
+  if (name == "updates") return Profile::kUpdates;
+  if (name == "ranges") return Profile::kRanges;
+  if (name == "plain-writes") return Profile::kPlainWrites;
+  if (name == "linearizable") return Profile::kLinearizable;
+  if (name == "typed") return Profile::kTyped;
+  if (name == "collections") return Profile::kCollections;
+  if (name == "caches") return Profile::kCaches;
+  if (name == "swaps") return Profile::kSwaps;
+  if (name == "everything") return Profile::kEverything;
+  if (name == "messages") return Profile::kMessages;
+  return std::nullopt;
+}
+
 WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   SimRandom random = SimRandom(seed).Split("options");
   WorldOptions o;
@@ -358,6 +374,8 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   if (profile == Profile::kPlainWrites) WritePlainly(SimRandom(seed).Split("plain-options"), &o);
   if (profile == Profile::kLinearizable) Sequence(SimRandom(seed).Split("sequence-options"), &o);
   if (profile >= Profile::kTyped) UseTypes(SimRandom(seed).Split("typed-options"), profile, &o);
+  o.shops = profile == Profile::kRanges || profile == Profile::kPlainWrites || profile == Profile::kTyped ||
+            profile == Profile::kSwaps;
   o.topology.changes_replicas = MayChangeReplicas(o) && !SimRandom(seed).Split("replicas").OneIn(3);
   return o;
 }
@@ -418,7 +436,7 @@ std::string WorldOptions::Describe() const {
                              : absl::StrCat(" | linearizable: clients=", sequenced.clients, " keys=", sequenced.keys,
                                             " lockers=", sequenced.lockers, " watchers=", sequenced.watchers,
                                             " elsewhere=", sequenced.elsewhere, " expiring=", sequenced.expiring, " |"),
-      blackout_at_rest ? " blackout-at-rest" : "", converge_alone ? " converge-alone" : "",
+      shops ? " shops" : "", blackout_at_rest ? " blackout-at-rest" : "", converge_alone ? " converge-alone" : "",
       " large=", workload.padding_large, " state_changes=", state.changes, " topology_orders=", topology.orders,
       " joins=", topology.joins, " backups=", backups, " hint_bytes=", hint_bytes_max, " open_files=", open_files_max,
       " | gossip: probe_ms=", us(gossip.probe_interval) / 1000);

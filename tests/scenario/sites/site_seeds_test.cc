@@ -13,11 +13,14 @@
 namespace henge::sim::site_seeds_test {
 
 constexpr uint64_t kSeedsToFindMax = 30;
+// The seeds from this one on were chosen for their histories, which further clients would change.
+constexpr uint64_t kFirstChosenSeed = 1000;
 
 class SiteSeedsTest : public ::testing::TestWithParam<uint64_t> {};
 
 TEST_P(SiteSeedsTest, AllSitesKeepTheirPromises) {
-  const SitePlan plan = PlanOfSeed(GetParam());
+  SitePlan plan = PlanOfSeed(GetParam());
+  if (GetParam() >= kFirstChosenSeed) plan.has_orders = false;
   const SiteRun run = RunSites(plan);
   for (const Violation& found : run.violations)
     ADD_FAILURE() << found.invariant << ": " << found.what << "\n" << Describe(plan);
@@ -57,6 +60,18 @@ INSTANTIATE_TEST_SUITE_P(Many, StorySeedsTest, ::testing::Range<uint64_t>(5, 25)
 
 TEST(SiteReplayTest, TwoRunsOfOneSeedAreEqual) {
   EXPECT_EQ(RunSites(PlanOfSeed(2)).fingerprint, RunSites(PlanOfSeed(2)).fingerprint);
+}
+
+TEST(SiteOrdersTest, I58APageThatShowsHalfATransactionOfAnotherSiteIsFound) {
+  for (uint64_t seed = 1; seed <= kSeedsToFindMax; ++seed) {
+    SitePlan plan = HabitatOf(SiteBug::kUnstagedCuts, seed);
+    plan.has_orders = true;
+    if (std::ranges::count(RunSites(plan).violations, "I58", &Violation::invariant) == 0) continue;
+    plan.bug = SiteBug::kNone;
+    for (const Violation& found : RunSites(plan).violations) ADD_FAILURE() << found.invariant << ": " << found.what;
+    return;
+  }
+  FAIL() << "no seed shows it";
 }
 
 class SitePlantedTest : public ::testing::TestWithParam<size_t> {};

@@ -56,7 +56,9 @@ bool SomeSeedOfEverythingShows(PlantedBug bug, const std::string& invariant) {
 // a fall of N to 1. The replicas that stay have missed no entry, so they can tell that the write has not run.
 TEST(EverythingSeedsTest, T30ARetryIsServedAfterAReplicaHasLeft) {
   for (const uint64_t seed : {154, 312, 571}) {
-    const RunResult result = RunEverything(EverythingPlan::FromSeed(seed, PlantedBug::kNone));
+    EverythingPlan plan = EverythingPlan::FromSeed(seed, PlantedBug::kNone);
+    plan.has_shops = false;  // Further clients would give the seeds other histories.
+    const RunResult result = RunEverything(plan);
     for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
   }
 }

@@ -97,6 +97,14 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"repeated-writes", PlantedBug::kRepeatedWrites},
     {"shared-locks", PlantedBug::kSharedLocks},
     {"early-expiry", PlantedBug::kEarlyExpiry},
+    {"torn-transactions", PlantedBug::kTornTransactions},
+    {"torn-reads", PlantedBug::kTornReads},
+    {"recounted-retries", PlantedBug::kRecountedRetries},
+    {"misnamed-items", PlantedBug::kMisnamedItems},
+    {"empty-listings", PlantedBug::kEmptyListings},
+    {"late-range-deletes", PlantedBug::kLateRangeDeletes},
+    {"unbounded-ranges", PlantedBug::kUnboundedRanges},
+    {"forgotten-claims", PlantedBug::kForgottenClaims},
 };
 
 }  // namespace

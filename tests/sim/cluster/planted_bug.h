@@ -98,6 +98,14 @@ enum class PlantedBug : uint8_t {
   kEarlierAcks,          // a forwarding node takes the success of any attempt (P64 absent); only a scenario shows it
   kFalseRefusals,        // a refused retry is reported as not applied (P13 absent)
   kUncopiedItems,        // other holders drop what a split sends them (T62 absent); only a scenario shows it
+  kTornTransactions,     // a transaction is applied item by item
+  kTornReads,            // a batch of gets is read key by key, and still claims to show one instant
+  kRecountedRetries,     // the retry of a transaction is taken for a new one (T30 absent)
+  kMisnamedItems,        // each refusal of a transaction names its first item
+  kEmptyListings,        // other holders list no keys for a page (T69 absent)
+  kLateRangeDeletes,     // a node begins a step of a range's delete however late it comes (P8 absent)
+  kUnboundedRanges,      // a count or a delete of a range ignores its upper bound
+  kForgottenClaims,      // the retry of a put of an absent key is taken for a new one (P67 absent)
 };
 
 enum class EngineBug : uint8_t;  // monitor.h

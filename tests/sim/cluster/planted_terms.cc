@@ -11,6 +11,7 @@
 #include "redis/model/types/head.h"
 #include "sequencer/entries/holder/entry_message.h"
 #include "sequencer/model/batch_message.h"
+#include "sequencer/model/range_page.h"
 
 namespace henge::sim {
 namespace {
@@ -72,7 +73,8 @@ void SpoilChannelCall(PlantedBug bug, ControlRequest* request) {
 }  // namespace
 
 bool PlantedTermsTransport::Plants(PlantedBug bug) {
-  return bug >= PlantedBug::kIgnoredPromises && bug <= PlantedBug::kUnnoticedGaps;
+  return (bug >= PlantedBug::kIgnoredPromises && bug <= PlantedBug::kUnnoticedGaps) ||
+         bug == PlantedBug::kEmptyListings;
 }
 
 PlantedTermsTransport::PlantedTermsTransport(PlantedBug bug, MemberId self, Transport& inner, Executor& loop,
@@ -182,6 +184,9 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
     EntryReport report = *EntryReport::Decode(reply->object);
     report.window = {};
     reply->object = report.Encode();
+  }
+  if (bug_ == PlantedBug::kEmptyListings && kind == VoteKind::kList && reply->granted) {
+    reply->object = ListAnswer{.root = ListAnswer::Decode(reply->object)->root, .done = true}.Encode();
   }
   if (bug_ == PlantedBug::kUnappliedBatches && kind == VoteKind::kEntry) reply->object.clear();
   if (bug_ == PlantedBug::kIgnoredPromises && kind >= VoteKind::kWrite) reply->granted = true;

@@ -24,6 +24,7 @@ constexpr int64_t kTouchMs = 3'600'000;  // how much longer a touched value last
 // The operations of clients, each as often as it stands here.
 constexpr ClientOp kJudgedOps[] = {ClientOp::kGet, ClientOp::kGet,    ClientOp::kGet,
                                    ClientOp::kPut, ClientOp::kDelete, ClientOp::kTouch};
+constexpr ClientOp kJudgedRangeOps[] = {ClientOp::kPut, ClientOp::kCountRange, ClientOp::kDeleteRange};
 
 constexpr uint64_t BitOf(int node) { return uint64_t{1} << node; }
 
@@ -34,8 +35,9 @@ bool IsServed(ClientOp op, const ClientReply& reply) {
 
 // How many owners must reach each other for the request.
 uint32_t OwnersNeeded(ClientOp op, bool strict, uint32_t quorum, uint32_t owners) {
-  // Each strict request but a blind put reads a majority (P14, P41, P50).
-  return strict && op != ClientOp::kPut ? std::max(quorum, owners / 2 + 1) : quorum;
+  // Each strict request but a blind put reads a majority (P14, P41, P50). So do the pages of a range's delete.
+  const bool reads_majority = (strict && op != ClientOp::kPut) || op == ClientOp::kDeleteRange;
+  return reads_majority ? std::max(quorum, owners / 2 + 1) : quorum;
 }
 
 // One request: its owners, and who may still answer it.
@@ -71,7 +73,7 @@ class JudgedCall : public std::enable_shared_from_this<JudgedCall> {
     ClientRequest request = request_;
     request.budget = left;
     request.patient = last;
-    request.retry = asked_all_ && request.op != ClientOp::kGet;
+    request.retry = asked_all_ && IsMutation(request.op);
     client_.Call(MemberId(static_cast<uint32_t>(owner)), request, left + milliseconds(5),
                  [call = shared_from_this(), owner, last](absl::StatusOr<ClientReply> reply) {
                    call->OnReply(owner, last, std::move(reply));
@@ -152,19 +154,21 @@ class RefusalRun {
   std::string KeyFor(ClientOp op) {
     if (op == ClientOp::kPut) {
       ++puts_;
-      return absl::StrCat("w", puts_);
+      return options_.uses_ranges ? absl::StrCat("{w", puts_, "}key") : absl::StrCat("w", puts_);
     }
+    if (IsRangeOp(op)) return absl::StrCat("{w", 1 + random_.Below(puts_ + 1), "}");
     if (op == ClientOp::kDelete) return absl::StrCat("w", 1 + random_.Below(puts_ + 1));
     return absl::StrCat("k", random_.Below(kKeys));
   }
 
   void Next(SimClient& client) {
     if (stopped_) return;
-    const ClientOp op = kJudgedOps[random_.Below(std::size(kJudgedOps))];
+    const ClientOp op = options_.uses_ranges ? kJudgedRangeOps[random_.Below(std::size(kJudgedRangeOps))]
+                                             : kJudgedOps[random_.Below(std::size(kJudgedOps))];
     const std::string key = KeyFor(op);
     Ask ask{.patience = kJudgedDeadline};
     std::vector<int> owners = scene_.Owners(key);
-    ask.quorum = static_cast<uint32_t>(1 + random_.Below(owners.size()));
+    ask.quorum = std::min(static_cast<uint32_t>(1 + random_.Below(owners.size())), options_.quorum_max);
     ask.strict = random_.OneIn(2);
     if (op == ClientOp::kTouch) ask.expires_at_ms = scene_.WallMs() + kTouchMs;
     std::rotate(owners.begin(), owners.begin() + static_cast<int>(random_.Below(owners.size())), owners.end());

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/src/calls/retry_policy.h"
 #include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge::sim {
 namespace {
@@ -33,6 +34,7 @@ struct RetryingClient::Call {
   int passed_on = 0;              // attempts with `wants_majority` that a node has refused
   bool maybe_applied = false;     // an attempt's outcome is unknown
   bool may_redo = false;          // as in the last reply
+  uint32_t failed_item = 0;       // likewise
   std::set<MemberId> tried = {};  // in this round of attempts
   MemberId tried_last = {};
   MemberId sent_last = {};
@@ -64,9 +66,15 @@ std::optional<ClientReply> RetryingClient::ReadFromAll(const std::string& bucket
   return std::move((*end)->reply);
 }
 
-std::vector<MemberId> RetryingClient::NodesFor(const std::string& key) const {
+PartitionId RetryingClient::PartitionFor(const ClientRequest& request) const {
   const RingPtr ring = place_.ring();
-  const std::span<const MemberId> owners = ring->Owners(PartitionOf(key));
+  const Bucket* const bucket = ring->state().FindBucket(request.bucket);
+  return bucket == nullptr ? PartitionOf(request.key) : StoredKey(*bucket, request.key).partition;
+}
+
+std::vector<MemberId> RetryingClient::NodesFor(const ClientRequest& request) const {
+  const RingPtr ring = place_.ring();
+  const std::span<const MemberId> owners = ring->Owners(PartitionFor(request));
   std::vector<MemberId> nodes(owners.begin(), owners.end());
   for (const Member& member : ring->state().members) {
     const bool owns = std::find(owners.begin(), owners.end(), member.id) != owners.end();
@@ -77,7 +85,7 @@ std::vector<MemberId> RetryingClient::NodesFor(const std::string& key) const {
 
 // As RingView::Choose (client/src/transport/ring_view.h).
 MemberId RetryingClient::Choose(Call& call) {
-  const std::vector<MemberId> nodes = NodesFor(call.request.key);
+  const std::vector<MemberId> nodes = NodesFor(call.request);
   if (random_.Chance(elsewhere_)) return nodes[random_.Below(nodes.size())];
   const auto is_fresh = [&](MemberId node) {
     return !call.tried.contains(node) && health_[node].avoid_until <= place_.scheduler.now();
@@ -94,7 +102,7 @@ MemberId RetryingClient::Choose(Call& call) {
 // As RingView::HasUntriedOwner.
 bool RetryingClient::HasUntriedOwner(const Call& call) {
   const RingPtr ring = place_.ring();
-  return std::ranges::any_of(ring->Owners(PartitionOf(call.request.key)), [&](MemberId owner) {
+  return std::ranges::any_of(ring->Owners(PartitionFor(call.request)), [&](MemberId owner) {
     // Only a silent node is avoided for longer than one that has refused a call.
     const bool answers = health_[owner].avoid_until <= place_.scheduler.now() + kAvoidedAfterRefusal;
     return answers && !call.tried.contains(owner);
@@ -151,7 +159,8 @@ void RetryingClient::OnReply(const CallPtr& call, MemberId node, ClientReply rep
     return call->done({std::move(reply), /*answered=*/true, call->attempts, call->via});
   }
   // A sequencer's verdict speaks for all attempts.
-  if (reply.facts.linearizable && reply.facts.needed > 0) {
+  const bool is_typed_write = reply.facts.typed && !read && !IsRangeOp(call->request.op);
+  if ((reply.facts.linearizable || is_typed_write) && reply.facts.needed > 0) {
     return call->done({std::move(reply), /*answered=*/false, call->attempts, call->via});
   }
   // The node has asked no replica.
@@ -164,6 +173,7 @@ void RetryingClient::OnReply(const CallPtr& call, MemberId node, ClientReply rep
   if (failure.code == absl::StatusCode::kDeadlineExceeded) ++call->moves;
   if (failure.code == absl::StatusCode::kAborted && not_applied) call->maybe_applied = false;
   call->may_redo = reply.may_redo;
+  call->failed_item = reply.failed_item;
   const bool is_passed_on = failure.did_nothing && failure.code == absl::StatusCode::kUnavailable;
   if (call->request.wants_majority && is_passed_on) ++call->passed_on;
   // A node with an older cluster state, such as one with a new disk, may not know the bucket.
@@ -194,7 +204,9 @@ void RetryingClient::OnSilence(const CallPtr& call, MemberId node, absl::Status 
     Avoid(node, kAvoidedAfterSilence);
     failure.cause = sdk::AttemptFailure::Cause::kLate;
   } else if (const Bucket* bucket = place_.ring()->state().FindBucket(call->request.bucket);
-             bucket != nullptr && UndoesLaterWrites(call->request.op, ReplacesAll(call->request), bucket->conflict)) {
+             bucket != nullptr &&
+             UndoesLaterWrites(call->request.op, ReplacesAll(call->request),
+                               bucket->typed ? ConflictPolicy::kLastWriterWins : bucket->conflict)) {
     failure.valid_for = std::max(call->valid_until - place_.scheduler.now(), Duration{0});
   }
   RetryOrEnd(call, failure, std::move(why));
@@ -203,8 +215,14 @@ void RetryingClient::OnSilence(const CallPtr& call, MemberId node, absl::Status 
 void RetryingClient::RetryOrEnd(const CallPtr& call, const sdk::AttemptFailure& failure, absl::Status status) {
   const Duration left = call->deadline - place_.scheduler.now();
   const sdk::RetryVerdict verdict = sdk::DecideRetry(RetryPolicy(), failure, call->attempts, left, random_.Next64());
-  if (!verdict.retry) return End(call, std::move(status));
-  place_.scheduler.After(verdict.delay, [this, call] { Attempt(call); });
+  if (verdict.retry) {
+    place_.scheduler.After(verdict.delay, [this, call] { Attempt(call); });
+  } else if (failure.valid_for > Duration{0} && call->request.op == ClientOp::kDeleteRange) {
+    // The caller's next write must not meet a step that is still on its way.
+    place_.scheduler.After(failure.valid_for, [this, call, status] { End(call, status); });
+  } else {
+    End(call, std::move(status));
+  }
 }
 
 void RetryingClient::End(const CallPtr& call, absl::Status status) {
@@ -212,6 +230,7 @@ void RetryingClient::End(const CallPtr& call, absl::Status status) {
   reply.status = std::move(status);
   reply.outcome = call->maybe_applied ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
   reply.may_redo = call->may_redo;
+  reply.failed_item = call->failed_item;
   call->done({std::move(reply), /*answered=*/false, call->attempts, call->via});
 }
 

@@ -66,7 +66,8 @@ class RetryingClient {
   void Attempt(const CallPtr& call);
   MemberId Choose(Call& call);
   bool HasUntriedOwner(const Call& call);
-  std::vector<MemberId> NodesFor(const std::string& key) const;  // owners first
+  PartitionId PartitionFor(const ClientRequest& request) const;
+  std::vector<MemberId> NodesFor(const ClientRequest& request) const;  // owners first
   void Send(const CallPtr& call, MemberId node);
   void OnReply(const CallPtr& call, MemberId node, ClientReply reply);
   void OnSilence(const CallPtr& call, MemberId node, absl::Status why);

@@ -10,6 +10,7 @@
 #include "tests/sim/cluster/planted_seams.h"
 #include "tests/sim/cluster/planted_terms.h"
 #include "tests/sim/cluster/sim_node.h"
+#include "tests/sim/orders/planted_orders.h"
 #include "tests/sim/ranges/planted_ranges.h"
 
 namespace henge::sim {
@@ -177,9 +178,13 @@ void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn re
       reply(PlantInReply(bug, std::move(answer)));
     };
   }
-  absl::StatusOr<Pass<ClientRequest>> pass = node_->door().Admit({"simulated", ""}, std::move(request));
-  if (!pass.ok()) return reply({.status = pass.status(), .outcome = MutationOutcome::kNotApplied});
-  node_->Serve(*std::move(pass), std::move(reply));
+  const auto serve = [this](ClientRequest asked, SimClientServer::ReplyFn answer) {
+    absl::StatusOr<Pass<ClientRequest>> pass = node_->door().Admit({"simulated", ""}, std::move(asked));
+    if (!pass.ok()) return answer({.status = pass.status(), .outcome = MutationOutcome::kNotApplied});
+    node_->Serve(*std::move(pass), std::move(answer));
+  };
+  if (!IsBugOfShops(options_.planted)) return serve(std::move(request), std::move(reply));
+  ServeWithShopBug(options_.planted, serve, std::move(request), std::move(reply));
 }
 
 void SimNode::AddExtras(NodeEnvironment* environment) {

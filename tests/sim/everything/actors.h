@@ -11,6 +11,8 @@ namespace henge::sim {
 // ---- clients.cc
 Task<void> FillBuckets(Stage* stage);
 void StartClients(Stage* stage);
+// Starts the clients of orders/shops.h in some of the buckets.
+void OpenShops(Stage* stage);
 Task<void> WriteLargeValue(Stage* stage, int node);
 // Checks that each bank (a set of account keys between which clients move money) in `bucket` has all its accounts and
 // the right sum. Retries each read until it is answered.

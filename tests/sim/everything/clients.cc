@@ -216,6 +216,44 @@ void StartClients(Stage* stage) {
   StartWaitingClients(stage);
 }
 
+void OpenShops(Stage* stage) {
+  SimRandom random = SimRandom(stage->plan.seed).Split("shops");
+  // The last tag is the one whose tablet splits most often.
+  const std::string tag = random.OneIn(2) ? stage->tags.back() : stage->tags[random.Below(stage->tags.size())];
+  const auto until_alone = [stage] { return stage->has_served_alone ? std::nullopt : std::optional<uint64_t>(0); };
+  const auto between_flushes = [stage] {
+    return stage->flushes_begun == stage->flushes_ended ? std::optional(stage->flushes_ended) : std::nullopt;
+  };
+  // The first two are converted, split and restored. The next two stay together, so their keys need no hash tag.
+  const std::vector<Shelf> shelves = {
+      {kBankBucket, tag + "bank-"},        {kWideBucket, tag + "wide-"},
+      {kJobsBucket, "jobs-", until_alone}, {kScratchBucket, "scratch-", between_flushes},
+      {"default", tag + "default-"},       {kLwwBucket, tag + "lww-"}};
+  const auto shelf = [&shelves](size_t number, const char* use) {
+    Shelf chosen = shelves[number];
+    chosen.prefix += use;
+    return chosen;
+  };
+  const ShopPlan plan{.orders = {shelf(random.Below(2), "shop"), shelf(2 + random.Below(2), "shop")},
+                      .purges = {shelf(random.Below(shelves.size()), "purge")},
+                      .claims = {shelf(4, "claim"), shelf(5, "claim")}};
+  const bool is_calm = !stage->plan.has_faults();
+  ShopPlace place{.scheduler = stage->scene.scheduler(),
+                  .network = stage->scene.network(),
+                  .nodes = stage->scene.nodes(),
+                  .ring = [stage] { return stage->ring(); },
+                  .monitor = stage->scene.monitor(),
+                  .tracer = stage->tracer,
+                  .is_open = [stage] { return stage->clients_work(); },
+                  .violations = stage->result.violations,
+                  .counts = stage->result.shops,
+                  .timeout = is_calm ? kCalmTimeout : stage->plan.client_timeout,
+                  .think_time_mean = std::chrono::milliseconds(60),
+                  .is_calm = is_calm};
+  stage->shops = std::make_unique<Shops>(std::move(place), plan, stage->plan.seed);
+  stage->Start("the shops", stage->shops->Work());
+}
+
 Task<void> WriteLargeValue(Stage* stage, int node) {
   const std::array buckets = {kBankBucket, kWideBucket, kJobsBucket};
   PortClient client{buckets[stage->random.Below(buckets.size())], node, std::chrono::seconds(10)};

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "tests/sim/everything/actors.h"
+#include "tests/sim/orders/planted_orders.h"
 
 namespace henge::sim {
 namespace {
@@ -73,6 +74,7 @@ void AddReplicaChanges(SimRandom random, EverythingPlan* plan) {
 
 Task<void> Judge(Stage* stage) {
   co_await JudgeBuckets(stage);
+  if (stage->shops != nullptr) co_await stage->shops->Judge();
   co_await RestoreRemainingBackups(stage);
 }
 
@@ -122,6 +124,7 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
   if (bug == PlantedBug::kUngatheredCopies || (bug == PlantedBug::kNone && copying.OneIn(8))) {
     AddReplicaChanges(copying.Split("changes"), &plan);
   }
+  plan.has_shops = bug == PlantedBug::kNone || IsBugOfShops(bug);
   return plan;
 }
 
@@ -157,6 +160,7 @@ RunResult RunEverything(const EverythingPlan& plan, std::function<void(const std
     }
     stage.clients_until = stage.now() + busy + milliseconds(300);
     StartClients(&stage);
+    if (plan.has_shops) OpenShops(&stage);
     if (plan.tablet_splits > 0) stage.Start("the splits of tablets", SplitTablets(&stage));
     stage.scene.Run(busy + milliseconds(100));
     StartStoppedNodes(&stage);

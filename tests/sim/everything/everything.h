@@ -46,6 +46,8 @@ struct EverythingPlan {
   uint32_t replicas = kReplicasDefault;             // N at the start of the run.
   std::vector<ReplicaChange> replica_changes = {};  // The event kReplicaChange applies these in order.
 
+  bool has_shops = false;  // If true, the clients of orders/shops.h work beside the others.
+
   static EverythingPlan FromSeed(uint64_t seed, PlantedBug bug = PlantedBug::kNone);
   bool Has(Happening what) const;
   bool has_faults() const;

@@ -45,14 +45,17 @@ absl::StatusOr<ClusterState> WithTypedBucket(const ClusterState& state, const st
   return next;
 }
 
-absl::StatusOr<ClusterState> WithAllBuckets(const ClusterState& state, size_t tablets) {
+absl::StatusOr<ClusterState> WithAllBuckets(const ClusterState& state, const EverythingPlan& plan) {
   HENGE_ASSIGN_OR_RETURN(ClusterState next, WithTypedBucket(state, kBankBucket, WithTheBank()));
-  HENGE_ASSIGN_OR_RETURN(const TabletMap spread, DrawnTablets(next, tablets));
+  HENGE_ASSIGN_OR_RETURN(const TabletMap spread, DrawnTablets(next, plan.tablets));
   HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kWideBucket, spread));
   HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kJobsBucket, WithTheBank(), BucketMode::kSloppy));
   HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kScratchBucket, WithTheBank()));
   const BucketSettings cache{.bytes_max = kCacheBoundMin, .tablets = spread};
   HENGE_ASSIGN_OR_RETURN(next, CreateCache(next, kPagesBucket, BucketPlacement::kSpread, cache));
+  if (plan.has_shops) {
+    HENGE_ASSIGN_OR_RETURN(next, CreateBucket(next, kLwwBucket, ConflictPolicy::kLastWriterWins, {}));
+  }
   return CreateBucket(next, kControlBucket, ConflictPolicy::kNone, {});
 }
 
@@ -65,7 +68,14 @@ Task<void> FlushScratch(Stage* stage, int node) {
     written = co_await stage->Call(&client, "set " + key + " value");
     co_await stage->Sleep(stage->random.Exponential(kOperatorPause / 10));
   }
-  co_await stage->Insist(&client, "flushdb");
+  ++stage->flushes_begun;
+  const Stage::Reply flushed = co_await stage->Call(&client, "flushdb");
+  if (flushed.has_value()) {
+    ++stage->flushes_ended;
+  } else {
+    co_await stage->Sleep(kOperatorPause);
+    co_await stage->Insist(&client, "flushdb");
+  }
   client.node = stage->AnyNode();
   const RespValue read = co_await stage->Insist(&client, "get " + key);
   if (read.kind != RespValue::Kind::kNull) stage->Report("I40", key + " has outlasted a flush");
@@ -262,6 +272,9 @@ Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
   ++stage->result.backups.restored;
   co_await AuditBanks(stage, bank);
   co_await AuditBanks(stage, wide);
+  if (stage->shops == nullptr) co_return;
+  co_await stage->shops->JudgeCopy(kBankBucket, bank);
+  co_await stage->shops->JudgeCopy(kWideBucket, wide);
 }
 
 // Returns a state change that splits a random tablet. It favours the tablet of the last hash tag, whose accounts get
@@ -320,8 +333,7 @@ Task<void> CreateBuckets(Stage* stage) {
   stage->tags.emplace_back(PartitionTag(HomeOfBucket(kBankBucket)));
   while (stage->tags.size() < 4)
     stage->tags.push_back(absl::StrCat("{", stage->tags.size(), "-", stage->random.Below(1000), "}"));
-  const size_t tablets = stage->plan.tablets;
-  const StateChange create = [tablets](const ClusterState& state) { return WithAllBuckets(state, tablets); };
+  const StateChange create = [stage](const ClusterState& state) { return WithAllBuckets(state, stage->plan); };
   while (stage->ring()->state().FindBucket(kBankBucket) == nullptr) co_await ProposeChange(stage, create);
   co_await stage->Sleep(5 * kOperatorPause);
 }

@@ -10,8 +10,6 @@
 namespace henge::sim {
 namespace {
 
-// A client's timeout in a run without faults, where no command may fail.
-constexpr Duration kCalmTimeout = std::chrono::seconds(30);
 constexpr size_t kShownCommandBytes = 90;
 
 // Returns the result of a pipeline. Its value is an array of all replies, or the first error.
@@ -66,6 +64,8 @@ SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show)
   options.show = [this, show = std::move(show)](const std::string& line) {
     if (show) show(line);
     if (absl::StrContains(line, " TabletSplit ")) ++result.tablets_split;
+    if (absl::StrContains(line, " ServingAlone")) has_served_alone = true;
+    result.shops.CountEvent(line);
     CheckTerm(line);
   };
   return options;

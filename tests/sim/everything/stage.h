@@ -15,6 +15,7 @@
 #include "tests/sim/cluster/command_client.h"
 #include "tests/sim/cluster/scene.h"
 #include "tests/sim/everything/everything.h"
+#include "tests/sim/orders/shops.h"
 #include "tests/sim/workloads/sim_watcher.h"
 
 namespace henge::sim {
@@ -27,6 +28,9 @@ inline constexpr char kJobsBucket[] = "jobs";        // sloppy and together
 inline constexpr char kScratchBucket[] = "scratch";  // strict and together; it is flushed
 inline constexpr char kPagesBucket[] = "pages";      // a spread cache
 inline constexpr char kControlBucket[] = "control";  // linearizable
+
+// A client's timeout in a run without faults, where no command may fail.
+inline constexpr Duration kCalmTimeout = std::chrono::seconds(30);
 
 // A client of the Redis port. After a timeout it closes its connection, and goes on at the next node.
 struct PortClient {
@@ -86,6 +90,9 @@ class Stage {
   StateWatch watch;
   SimBackupFolder folder;
   bool has_moved = false;
+  bool has_served_alone = false;
+  // A flush counts as ended only if its first command was answered, since one that has failed may still run.
+  uint64_t flushes_begun = 0, flushes_ended = 0;
   std::map<std::string, std::string> sequencers;  // The first sequencer of each partition, both named as in the logs.
   std::map<std::string, uint32_t> terms;          // The last term of each partition.
   std::set<std::string> split_targets;            // The partitions that splits copy into, named as in the logs.
@@ -104,6 +111,7 @@ class Stage {
   std::set<std::string> jobs_added;         // The ids of the jobs whose XADD was acknowledged.
   std::set<std::string> jobs_delivered;
   std::unique_ptr<SimWatcher> watcher;
+  std::unique_ptr<Shops> shops;  // Null in a run without them.
   MoveWatch moves{scene.monitor(), [this] { return VersionedKeys(); }};
 
  private:

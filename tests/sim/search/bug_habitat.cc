@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/sim/orders/planted_orders.h"
+
 namespace henge::sim {
 namespace {
 
@@ -15,6 +17,7 @@ constexpr PlantedBug kBugsOfPlainWrites[] = {PlantedBug::kOneRoundReplaces,  Pla
 Profile ProfileFor(PlantedBug bug) {
   if (std::ranges::count(kBugsOfPlainWrites, bug) > 0) return Profile::kPlainWrites;
   using enum PlantedBug;
+  if (IsBugOfShops(bug)) return bug <= kEmptyListings ? Profile::kTyped : Profile::kRanges;
   switch (bug) {
     case kUnfencedCopies:
     case kFixedTimeouts:

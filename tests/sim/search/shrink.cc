@@ -35,6 +35,7 @@ constexpr Reduction kReductions[] = {
     {"no-replaces", [](auto& o) { return TurnOff(o.replaces.clients); }},
     {"no-updates", [](auto& o) { return TurnOff(o.updates.clients); }},
     {"no-typed", [](auto& o) { return TurnOff(o.typed.clients); }},
+    {"no-shops", [](auto& o) { return TurnOff(o.shops); }},
     {"no-locks", [](auto& o) { return TurnOff(o.sequenced.lockers); }},
     {"no-watches", [](auto& o) { return TurnOff(o.sequenced.watchers); }},
     {"no-expiry", [](auto& o) { return TurnOff(o.workload.expiring, o.sequenced.expiring); }},

@@ -68,7 +68,7 @@ SitePlan PlanOfSeed(uint64_t seed) {
   if (random.OneIn(2)) plan.lan_bytes_per_second = 12'500'000;
   plan.begins_old = random.OneIn(5);
   plan.upgrades = plan.begins_old && random.OneIn(2);
-  plan.has_bank = !random.OneIn(3);
+  plan.has_bank = plan.has_orders = !random.OneIn(3);
   plan.merges = random.OneIn(2) ? 12 : 0;
   plan.has_operators = plan.has_bank && random.OneIn(3);
   // No node joins in a run with an upgrade, because the new node would have the old release.

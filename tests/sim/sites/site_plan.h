@@ -67,6 +67,7 @@ struct SitePlan {
   Duration pause = std::chrono::milliseconds(60);  // The mean time between two requests at a site.
   std::vector<SiteWork> works = {};
   bool has_bank = false;       // If true, the clients of site_wholeness.h run.
+  bool has_orders = false;     // If true, they also use transactions and ranges of the client API.
   bool has_operators = false;  // If true, operators take backups and convert a bucket.
   // If true, sequencers restart their service often. Each restart adds a writer to the counters' metadata.
   bool ends_tenures = false;

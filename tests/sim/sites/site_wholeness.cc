@@ -1,6 +1,10 @@
 #include "tests/sim/sites/site_wholeness.h"
 
+#include <map>
+
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/model/messages/range_message.h"
 
 namespace henge::sim {
 namespace {
@@ -27,12 +31,82 @@ constexpr char kGapScript[] = R"(
   local last = tonumber(string.match(redis.call('LINDEX', KEYS[1], -1) or '0', '%d+'))
   if last > redis.call('LLEN', KEYS[1]) then return KEYS[1] .. ' has a gap' end)";
 
+constexpr char kSiteOrders[] = "shop:";
+constexpr char kSiteAccountPrefix[] = "account";
+// The operation ids of transactions lie above those of the other clients.
+constexpr uint64_t kFirstSiteTransaction = uint64_t{1} << 40;
+
+// Returns what is wrong with a page of all orders or all accounts, or "" if nothing is.
+std::string FaultOfSitePage(const RangeResult& page) {
+  int64_t sum = 0;
+  std::map<std::string, int> keys_of_order;
+  for (const RangeEntry& entry : page.entries) {
+    int64_t number = 0;
+    if (entry.values.size() != 1 || !absl::SimpleAtoi(entry.values.front(), &number))
+      return "no number in " + entry.key;
+    if (entry.key.starts_with(kSiteOrders)) {
+      ++keys_of_order[entry.values.front()];
+    } else {
+      sum += number;
+    }
+  }
+  for (const auto& [order, keys] : keys_of_order) {
+    if (keys != 2) return "half of order " + order;
+  }
+  return sum == 0 ? "" : absl::StrCat("accounts that add up to ", sum);
+}
+
 }  // namespace
 
-void WholenessClients::Send(int site, const char* bucket, CommandWords words, std::function<void(CommandEnd)> done) {
+SimNode& WholenessClients::DrawNode(int site) {
   Scene& scene = sites_.at(site);
-  SimNode& node = scene.node(1 + static_cast<int>(random_.Below(static_cast<uint64_t>(scene.size()))));
-  SendCommands(sites_.scheduler(), node,
+  return scene.node(1 + static_cast<int>(random_.Below(static_cast<uint64_t>(scene.size()))));
+}
+
+void WholenessClients::Transact(int site) {
+  using Kind = RequestItem::Kind;
+  const bool opens = open_orders_.empty() || !random_.OneIn(3);
+  const uint64_t id = ++transactions_;
+  const uint64_t order = opens ? id : open_orders_.front();
+  if (!opens) open_orders_.pop_front();
+  ClientRequest request{.op = ClientOp::kTransact, .bucket = kJobsBucket, .op_id = {7, kFirstSiteTransaction + id}};
+  request.budget = std::chrono::seconds(1);
+  for (const char* const part : {"open:", "order:"}) {
+    request.items.push_back(
+        {opens ? Kind::kPut : Kind::kDelete, absl::StrCat(kSiteOrders, part, order), opens ? absl::StrCat(order) : ""});
+  }
+  const uint64_t from = random_.Below(kSiteAccounts - 1);
+  request.items.push_back({.kind = Kind::kIncrement, .key = absl::StrCat(kSiteAccountPrefix, from), .delta = -3});
+  request.items.push_back({.kind = Kind::kIncrement, .key = absl::StrCat(kSiteAccountPrefix, from + 1), .delta = 3});
+  request.key = request.items.front().key;
+  SimNode& node = DrawNode(site);
+  if (!node.running()) return;
+  absl::StatusOr<Pass<ClientRequest>> pass = node.node().door().Admit({"simulated", ""}, std::move(request));
+  if (!pass.ok()) return;
+  node.node().Serve(*std::move(pass), [this, opens, order](const ClientReply& reply) {
+    if (opens && reply.status.ok()) open_orders_.push_back(order);
+  });
+}
+
+void WholenessClients::CheckPage(int site) {
+  RangeQuery query{.bucket = kJobsBucket, .prefix = random_.OneIn(2) ? kSiteOrders : kSiteAccountPrefix};
+  query.budget = std::chrono::seconds(1);
+  SimNode& node = DrawNode(site);
+  if (!node.running()) return;
+  absl::StatusOr<Pass<RangeQuery>> pass = node.node().door().Admit({"simulated", ""}, std::move(query));
+  if (!pass.ok()) return;
+  node.node().Range(*std::move(pass), [this, site](RangeResult&& page) {
+    if (!page.status.ok() || !page.facts.snapshot || !page.done) return;
+    sites_.scheduler().After(Duration{0}, [this, site, fault = FaultOfSitePage(page)] {
+      if (!HasWholeBank(site)) return;
+      ++checks_;
+      if (!fault.empty()) ledger_.Report("I58", absl::StrCat("a page at site ", site, " shows ", fault));
+    });
+  });
+}
+
+void WholenessClients::Send(int site, const char* bucket, CommandWords words, std::function<void(CommandEnd)> done) {
+  SendCommands(sites_.scheduler(), DrawNode(site),
                {.bucket = bucket, .commands = {std::move(words)}, .budget = std::chrono::seconds(1)}, std::move(done));
 }
 
@@ -40,6 +114,7 @@ void WholenessClients::Start() {
   if (has_stopped_) return;
   const int site = members_[random_.Below(members_.size())];
   if (IsPromised(site)) Write(site);
+  if (IsPromised(site) && plan_.has_orders) Transact(site);
   CheckAt(site);
   sites_.scheduler().After(random_.Exponential(plan_.pause), [this] { Start(); });
 }
@@ -97,6 +172,7 @@ std::string WholenessClients::Audit(int site, const std::string& bucket) {
 void WholenessClients::CheckAt(int site) {
   Check(site, kJobsBucket, {"EVAL_RO", kAuditScript, "0", absl::StrCat(kSiteAccounts)},
         [this, site] { return HasWholeBank(site); });
+  if (plan_.has_orders) CheckPage(site);
   // In a bucket that all sites write, a third site may relay single records out of order, which leaves gaps in a list.
   // The check for gaps therefore needs exactly two sites.
   if (plan_.nodes.size() > 2 || site > 1) return;

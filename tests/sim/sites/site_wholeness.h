@@ -4,7 +4,9 @@
 // The world owns the clients, and outlives their scheduler events.
 #pragma once
 
+#include <deque>
 #include <set>
+#include <string>
 
 #include "tests/sim/sites/site_ledger.h"
 #include "tests/sim/sites/site_plan.h"
@@ -36,6 +38,11 @@ class WholenessClients {
   // `is_promised` returns true.
   void Check(int site, const char* bucket, CommandWords script, std::function<bool()> is_promised);
   void CheckAt(int site);
+  SimNode& DrawNode(int site);
+  // Opens or deletes an order with its index entry, and transfers money in the same transaction.
+  void Transact(int site);
+  // Reads a page of the orders or of the accounts, which must show whole transactions (I58).
+  void CheckPage(int site);
 
   SiteScenes& sites_;
   const SitePlan& plan_;
@@ -43,6 +50,8 @@ class WholenessClients {
   const std::vector<int>& members_;
   SimRandom random_ = SimRandom(plan_.seed).Split("wholeness");
   std::set<int> served_alone_;  // The sites at which a push may have run without a majority.
+  std::deque<uint64_t> open_orders_;
+  uint64_t transactions_ = 0;
   bool has_stopped_ = false;
   uint64_t checks_ = 0;
 };

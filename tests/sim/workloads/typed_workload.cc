@@ -19,7 +19,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr char kTypedBucket[] = "typed";
 constexpr size_t kLoggedBytes = 140;
 constexpr uint32_t kPagesLookedFor = 200;
 

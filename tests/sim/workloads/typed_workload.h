@@ -25,6 +25,8 @@
 
 namespace henge::sim {
 
+inline constexpr char kTypedBucket[] = "typed";
+
 struct TypedOptions {
   int clients = 0;  // 0 disables the workload.
   int ledgers = 1;
