@@ -224,6 +224,18 @@ TEST_F(SeveralKeysTest, ADeleteIsNotAppliedOnlyIfNoAttemptMayHaveDeletedAKey) {
   EXPECT_EQ(retried.cursor, "c1");
 }
 
+// The caller may write into the range as soon as the call has ended.
+TEST_F(SeveralKeysTest, ADeleteThatGivesUpWaitsUntilItsLostStepCantBegin) {
+  const Client once = *Client::Connect(cluster_.endpoints(), {.retry = {.patience = Millis(700), .attempts_max = 1}});
+  Script({});
+  const auto begun = std::chrono::steady_clock::now();
+  std::future<RangeCount> deleting = DeleteRangeFuture(once, "{t}");
+  node().AwaitRequests(1);
+  node().BreakStreams();
+  EXPECT_EQ(deleting.get().outcome, Outcome::kUnknown);
+  EXPECT_GE(std::chrono::steady_clock::now() - begun, Millis(700));
+}
+
 TEST_F(SeveralKeysTest, ACloseEndsALoopAfterItsStepAndKeepsTheCursor) {
   node().OnRequest([](const v1::Request&) { return Step(1, "further"); });
   std::future<RangeCount> endless = DeleteRangeFuture(client_, "{t}");
