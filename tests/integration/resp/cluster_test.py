@@ -61,8 +61,9 @@ class CommandTest(PortTest):
             self.assertEqual(publisher("PUBLISH", "fresh", "before"), 0)
             subscriber("SUBSCRIBE", "fresh")
             self.assertEqual(publisher("PUBLISH", "fresh", "after"), 1)
-            self.assertEqual([subscriber("UNSUBSCRIBE"), subscriber.read()],
-                             [["message", "fresh", "after"], ["unsubscribe", "fresh", 0]])
+            # PUBLISH doesn't wait for a slow node (T68), so an UNSUBSCRIBE could overtake its message.
+            self.assertEqual(subscriber.read(), ["message", "fresh", "after"])
+            self.assertEqual(subscriber("UNSUBSCRIBE"), ["unsubscribe", "fresh", 0])
 
     def test_key_events_are_a_setting_of_the_cluster(self):
         clients = [self.connect(i) for i in range(3)]
