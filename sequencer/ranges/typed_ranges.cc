@@ -32,8 +32,9 @@ constexpr size_t kLoadedKeyBytesMin = size_t{8} << 10;
 Task<void> ReadInto(Task<absl::StatusOr<MergedRange>> reading, std::shared_ptr<MergedRange> records,
                     StatusCompletion done) {
   absl::StatusOr<MergedRange> read = co_await reading;
-  if (read.ok()) *records = *std::move(read);
-  done.Set(read.ok() ? absl::OkStatus() : read.status());
+  const absl::Status status = read.status();
+  if (status.ok()) *records = *std::move(read);
+  done.Set(status);
 }
 
 }  // namespace

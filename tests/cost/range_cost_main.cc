@@ -207,7 +207,7 @@ class Rounds {
 };
 
 absl::Status Run(const std::vector<std::string>& arguments) {
-  const absl::Status usage = absl::InvalidArgumentError(
+  absl::Status usage = absl::InvalidArgumentError(
       "usage: henge-range-cost ENDPOINTS gets|pages|writes|fill:BUCKET|delete:BUCKET KEYS SECONDS ROUNDS, with at "
       "least 100 keys, or 1000 for pages");
   size_t keys = 0;
