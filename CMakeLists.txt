@@ -1,4 +1,5 @@
-cmake_minimum_required(VERSION 3.25)
+# Henge is written for CMake 4.4. It also builds with Debian 12's, so that it needs nothing but Debian's packages.
+cmake_minimum_required(VERSION 3.25...4.4)
 project(henge VERSION 0.7.0 LANGUAGES CXX)
 
 # Binaries land in build/bin. scripts/setup installs what is looked up here.

@@ -1,5 +1,5 @@
 # Compiler, warnings, sanitizers, ccache, linker: the same for every target.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
@@ -65,6 +65,8 @@ add_compile_options(-fno-semantic-interposition)
 # GCC 12 reports these inside the standard library and inlined Abseil for correct code.
 add_compile_options(-Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread
                     -Wno-restrict -Wno-missing-field-initializers -Wno-dangling-pointer)
+# Debian's Abseil includes <ciso646>, which has a #warning from GCC 15 on.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-cpp>)
 add_compile_definitions(_GLIBCXX_ASSERTIONS)
 if(HENGE_SANITIZER)
   add_compile_options(-Og)  # a third less for the compiler to do than with -O1

@@ -73,7 +73,7 @@ def check(root, build, sources, jobs):
     """(findings for the headers that don't compile alone, number of compiled headers, number of all headers)."""
     entries = read_commands(build)
     compiler, flags = compile_flags(entries)
-    command = [compiler, "-std=c++20", "-fsyntax-only", "-Werror", *flags, "-x", "c++", "/dev/null", "-include"]
+    command = [compiler, "-std=c++23", "-fsyntax-only", "-Werror", *flags, "-x", "c++", "/dev/null", "-include"]
     stamps = os.path.join(build, "headers-ok")
     os.makedirs(stamps, exist_ok=True)
     headers = {p: os.path.join(stamps, _digest(p, sources, command)) for p, s in sources.items()

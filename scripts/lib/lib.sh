@@ -27,6 +27,12 @@ present_preset() {
   if grep -qsx 'CMAKE_BUILD_TYPE:.*=Release' build/CMakeCache.txt; then echo release; else echo quick; fi
 }
 
+# shipped_preset: prints the preset for programs that go into a package or an image. They must run with Debian's C++
+# library, and those of a newer compiler need a newer one.
+shipped_preset() {
+  if [ "$(command -v "${CXX:-c++}")" -ef /usr/bin/g++ ]; then echo release; else echo debian; fi
+}
+
 # configure_and_build PRESET [TARGET...]: builds the targets, or all if none is named. CMAKE_FLAGS are passed to cmake.
 # With NINJA_FLAGS=--quiet it prints the progress and the time left in place of each step.
 configure_and_build() {

@@ -12,7 +12,7 @@ INSTALL_S = 600
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(example LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 find_package(henge REQUIRED)
 find_package(spdlog REQUIRED)
 add_executable(example example.cc)
