@@ -4,10 +4,6 @@ henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_lock_fault_test
   DEPS henge_fault_run henge_chaos LABELS chaos TIMEOUT 180)
 henge_benchmark(henge-upgrade PCH henge_test_pch SOURCES henge_upgrade_main.cc
   DEPS henge_fault_run henge_chaos)
-henge_benchmark(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc paced_load.cc second_recorder.cc
-  DEPS henge_chaos absl::str_format)
-henge_benchmark(henge-coordination COLD PCH henge_grpc_pch SOURCES henge_coordination_main.cc
-  DEPS henge_chaos henge_bench absl::str_format)
 
 # The loads of scripts/measure/overload.
 henge_benchmark(henge-flood COLD PCH henge_grpc_pch SOURCES henge_flood_main.cc flood.cc
