@@ -106,7 +106,7 @@ func itemsOf(first []byte, limit int, fetch func(cursor []byte, missing int) (Pa
 		for cursor, missing := first, cmp.Or(limit, math.MaxInt); ; {
 			page, err := fetch(cursor, missing)
 			if err != nil {
-				yield(Item{Read: Read{Facts: page.Facts}}, err)
+				yield(Item{Facts: page.Facts}, err)
 				return
 			}
 			for _, item := range page.Items {

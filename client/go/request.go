@@ -60,7 +60,7 @@ func (c *Client) newRequest(ctx context.Context, within term, key string, m *pb.
 			way.traffic = pinned
 		}
 	}
-	r := &request{attempts: attempts{ctx: ctx, cluster: c.cluster, term: within}, client: c, route: way, message: m}
+	r := &request{ctx: ctx, cluster: c.cluster, term: within, client: c, route: way, message: m}
 	r.seeksLease, r.weight = seeksLease, weightOf(len(m.Value)+len(m.Expected)+len(m.Context)+bytesOfItems(m.Items))
 	if m.Sites > 0 {
 		r.turns = &c.cluster.siteWaits

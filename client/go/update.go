@@ -239,7 +239,7 @@ func (p *updatePlan) onError(err error) (Receipt, error) {
 	if p.sought == [2]uint64{} || errors.Is(err, ErrOutcomeUnknown) {
 		return Receipt{}, err
 	}
-	if own := (*Error)(nil); errors.As(err, &own) {
+	if own, ok := errors.AsType[*Error](err); ok {
 		return Receipt{}, &Error{Code: own.Code, Message: "the change may have been made: " + own.Message,
 			Unknown: true, cause: own.cause}
 	}

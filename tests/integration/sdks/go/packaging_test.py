@@ -16,7 +16,7 @@ from fixture import TOP, SdkTest  # noqa: E402
 COMMAND_S = 900
 PAGE = (TOP / "docs/reference/sdks/go.md").read_text()
 HOST = "git.example.invalid"  # Git maps this name to a directory, so nothing is asked for it.
-GRPC_PLUGIN_VERSION = "v1.5.1"
+GRPC_PLUGIN_VERSION = "v1.6.2"
 
 
 class PackagingTest(SdkTest):

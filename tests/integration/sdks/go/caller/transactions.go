@@ -45,7 +45,7 @@ func transact(ctx context.Context, client *henge.Client, words []string) (lastin
 		}
 	}
 	receipt, err := client.Transact(ctx, items)
-	if failed := (*henge.Error)(nil); errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*henge.Error](err); ok {
 		if index, ok := failed.FailedItem(); ok {
 			return lasting{"item": index}, err
 		}
