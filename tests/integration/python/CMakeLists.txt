@@ -2,8 +2,8 @@
 foreach(name bad_input calls coordination distance faults late_calls latency left_client owners
         packages ranges relayed secrets servers several_keys shop throttled_delete transactions transactions_redis
         update_plan)
-  # The packages of Debian are only there for its own interpreter.
-  add_test(NAME python.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  add_test(NAME python.${name}
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(python.${name} PROPERTIES LABELS cluster TIMEOUT 240 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 endforeach()
 set_tests_properties(python.transactions PROPERTIES TIMEOUT 480)

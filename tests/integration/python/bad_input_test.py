@@ -105,13 +105,16 @@ class BadInputTest(SdkTest):
         self.assertEqual(self.printed_by_two_forks("pass"), ["1", "2"])
 
     @unittest.skipIf(sys.version_info >= (3, 13) and grpc.__version__ == "1.51.1",
-                     "Debian 13's grpcio hangs in each fork with an open channel; python.packages runs this test")
+                     "Debian 13's grpcio hangs in each fork with an open channel")
     def test_a_fork_after_it_says_why_not(self):
         self.assertEqual(self.printed_by_two_forks("client.connect()"), ["forked", "forked"])
 
     @unittest.skipIf(sys.version_info >= (3, 13) and grpc.__version__ == "1.51.1", "as for the test above")
     def test_a_child_leaves_the_locks_of_its_parent_alone(self):
         process = self.program("""
+            import warnings
+            # Python warns of each fork beside running threads, and this test is about such a fork.
+            warnings.filterwarnings("ignore", "This process .* is multi-threaded", DeprecationWarning)
             with client.lock("parent", ttl=900, bucket="linearizable") as lock:
                 if os.fork() == 0:
                     raise SystemExit

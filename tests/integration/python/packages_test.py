@@ -44,7 +44,7 @@ class PackageTest(SdkTest):
         return "".join(examples).replace("127.0.0.1:7400", self.nodes.endpoints)
 
     def test_each_installation_runs_the_manual(self):
-        run(sys.executable, "-m", "venv", self.folder / "venv")
+        run("python3", "-m", "venv", self.folder / "venv")
         self.python("-m", "pip", "wheel", "--no-deps", TOP / "client/python")
         for source in f"git+{TOP.as_uri()}#subdirectory=client/python", next(self.folder.glob("*-py3-none-any.whl")):
             self.python("-m", "pip", "uninstall", "--yes", "henge-client")

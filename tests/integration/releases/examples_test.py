@@ -9,8 +9,7 @@ import unittest
 from pinned import BUILD, EARLIER, GOLDEN, PROGRAMS, TOP
 from releases.nodes import Nodes
 
-# Only this interpreter has Debian's packages.
-PYTHON = "/usr/bin/python3"
+PYTHON = os.path.join(TOP, "tests/integration/python/interpreter")
 PROJECT = """\
 cmake_minimum_required(VERSION 3.25)
 project(examples LANGUAGES CXX)

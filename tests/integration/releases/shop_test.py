@@ -5,7 +5,7 @@ import os
 import tempfile
 import unittest
 
-from examples_test import PYTHON, run
+from examples_test import run
 from pinned import GOLDEN, PROGRAMS, TOP
 from releases.nodes import Nodes
 
@@ -22,16 +22,16 @@ print(browser.get("/cart").text, end="")
 class ShopTest(unittest.TestCase):
     def test_a_customer_fills_a_cart(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        run(PYTHON, "-m", "venv", "--system-site-packages", f"{folder}/venv")
+        run("python3", "-m", "venv", f"{folder}/venv")
         python = f"{folder}/venv/bin/python"
-        run(python, "-m", "pip", "install", "--quiet", "flask")
+        run(python, "-m", "pip", "install", "--quiet", f"{TOP}/client/python", "flask")
         shops = glob.glob(os.path.join(GOLDEN, "*/examples/shop"))
         self.assertTrue(shops)
         for number, shop in enumerate(shops):
             with self.subTest(shop), Nodes(PROGRAMS, f"{folder}/{number}", 1) as nodes:
                 nodes.start()
                 nodes.henge("put", "flag:free-shipping", "on")
-                variables = {"PYTHONPATH": f"{shop}:{TOP}/client/python/src", "HENGE_ENDPOINTS": nodes.endpoints}
+                variables = {"PYTHONPATH": shop, "HENGE_ENDPOINTS": nodes.endpoints}
                 run(python, "-B", "-m", "flask", "--app", "shop", "init", **variables)
                 self.assertEqual(run(python, "-B", "-c", CUSTOMER, **variables),
                                  '{"items":["milk","tea"],"shipping":0}\n')
