@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Writes the demo's data, and kills a node in the middle of it.
 
+Usage:
   demo_data.py packages [STATUS_FILE]            the package database as JSON lines: key = package name, value = stanza
   demo_data.py copies FILE COUNT KILL_PID COPY   FILE's records under new keys, COUNT at least, to standard output and
                                                  the file COPY; sends SIGKILL to KILL_PID half way

@@ -17,12 +17,13 @@ class DelayProxy:
     def __init__(self, delay_s: float) -> None:
         self._delay_s = delay_s
         self._listener = socket.create_server(("127.0.0.1", 0))
-        self._target = multiprocessing.Value("i", 0)
-        self._bytes = multiprocessing.Value("q", 0)
-        self._rate = multiprocessing.Value("q", 0)
-        self._is_cut = multiprocessing.Value("b", 0)
-        self._busy_until = 0.0
+        # The values of the default context would start a tracker process, unless that context forks too.
         forking = multiprocessing.get_context("fork")
+        self._target = forking.Value("i", 0)
+        self._bytes = forking.Value("q", 0)
+        self._rate = forking.Value("q", 0)
+        self._is_cut = forking.Value("b", 0)
+        self._busy_until = 0.0
         self._process = forking.Process(target=lambda: asyncio.run(self._serve()), daemon=True)
         self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
 

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+from pathlib import Path
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
 BUILD = os.environ.get("BUILD_FOLDER", os.path.join(TOP, "build"))
@@ -43,11 +44,11 @@ def node(folder):
         stdout=subprocess.DEVNULL, env=environment)
     try:
         begun = time.monotonic()
-        while not os.path.exists(ready) or "client=" not in open(ready, encoding="utf-8").read():
+        while not os.path.exists(ready) or "client=" not in Path(ready).read_text(encoding="utf-8"):
             if process.poll() is not None or time.monotonic() - begun > READY_SECONDS_MAX:
                 raise AssertionError("henged did not start")
             time.sleep(0.05)
-        yield re.search(r"client=(\S+)", open(ready, encoding="utf-8").read()).group(1)
+        yield re.search(r"client=(\S+)", Path(ready).read_text(encoding="utf-8")).group(1)
         process.terminate()
         assert process.wait(READY_SECONDS_MAX) == 0
     finally:

@@ -143,8 +143,9 @@ class Guide(Case):
         self.check_ports()
         version = self.containers()["n1"]["Config"]["Labels"]["com.docker.compose.version"]
         self.assertEqual(version.startswith("1."), self.compose is clones.debian_compose, version)
-        with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+        with self.assertRaisesRegex(urllib.error.HTTPError, "403") as refusal:
             fetch(7402, "/api/v1/key?key=greeting")
+        refusal.exception.close()
         self.assertEqual(self.sh("git status --porcelain"), "")
         self.assertEqual((self.clone / "deploy/keys/client.key").stat().st_mode & 0o777, 0o600)
         seen = DOCKER.run("build", "--no-cache", "--rm", "-f", "-", ".", cwd=self.clone,

@@ -181,8 +181,9 @@ class ReleaseTest(unittest.TestCase):
         self.helm("install", "henge", CHART, "--set=openshift=true," + ",".join(values))
         self.await_pods(4)
         for path in cluster.path("secrets"), cluster.path("statefulsets") + "/henge":
-            with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+            with self.assertRaisesRegex(urllib.error.HTTPError, "403") as refusal:
                 cluster.call(path, token=cluster.token("henge-autoscaler"))
+            refusal.exception.close()
         self.await_autoscaler("henge-4 has its data", under_load=True)
         self.upgrade("autoscaling.coolDown=1h")
         self.assertEqual((self.size(), cluster.starts), (5, 5))

@@ -153,8 +153,9 @@ class KubeletTest(unittest.TestCase):
         pod = self.nodes()["henge-1"]
         self.machine.wait(allows_one, "the disruption budget")
         evict("henge-1")
-        with self.assertRaisesRegex(urllib.error.HTTPError, "429"):
+        with self.assertRaisesRegex(urllib.error.HTTPError, "429") as refusal:
             evict("henge-2")
+        refusal.exception.close()
         self.await_nodes(3, without=[pod])
 
     def signal(self, name, signal):

@@ -111,7 +111,8 @@ class Kubernetes(ApiServer):
         if secret := volume.get("secret"):
             try:
                 files = self.secret(secret["secretName"])
-            except urllib.error.HTTPError:
+            except urllib.error.HTTPError as refusal:
+                refusal.close()
                 assert secret.get("optional"), secret
                 return folder
             for item in secret.get("items") or [{"key": key, "path": key} for key in files]:

@@ -107,7 +107,8 @@ class EndTest(unittest.TestCase):
                     with urllib.request.urlopen(f"http://{cluster.admin_address(0)}/metrics", timeout=10) as page:
                         self.assertIn("henge_serving", series.parse_page(page.read().decode()))
                 except urllib.error.HTTPError as refusal:
-                    self.assertRegex(refusal.read().decode(), "^the node is stopping")
+                    with refusal:
+                        self.assertRegex(refusal.read().decode(), "^the node is stopping")
                 except OSError:  # the port is closed
                     continue
                 answers += 1

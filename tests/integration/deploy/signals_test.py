@@ -43,7 +43,8 @@ class Nodes(clusters.HengeCluster):
             with urllib.request.urlopen(f"http://{self.admin_address(i)}{path}", timeout=10) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as refusal:
-            return refusal.code, refusal.read().decode()
+            with refusal:
+                return refusal.code, refusal.read().decode()
         except OSError:
             return 0, ""
 

@@ -177,7 +177,9 @@ class AccessTest(MemcachedPortTest):
         self.until("the hot key", is_hot)
         self.assertNotIn("secret", self.top("other"))
         self.assertEqual(self.console("other"), [])
-        self.assertRaises(urllib.error.HTTPError, self.console, "nobody")
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            self.console("nobody")
+        refusal.exception.close()
 
 
 if __name__ == "__main__":
