@@ -13,7 +13,7 @@ from redis_nodes import BUILD, INSTALL_S, TIMEOUT_S, processes, run, three_nodes
 
 from perf.cache_stores import MemcachedServer  # isort: skip
 
-PACKAGES = ("pymemcache==4.0.*", "Django==5.2.*", "redis==6.*")
+PACKAGES = ("pymemcache==4.0.*", "Django==6.1.*", "redis==8.2.*")
 
 
 def random_command(draw):
