@@ -87,7 +87,8 @@ export function signal(given: unknown): void {
 
 /** Copies an iterable into an array. Rejects a string, which would pass as a list of its characters. */
 export function list<T>(given: Iterable<T>, name: string): T[] {
-  if (typeof given !== "string" && !ArrayBuffer.isView(given) && Symbol.iterator in Object(given)) return [...given];
+  const isIterable = Symbol.iterator in (Object(given) as object);
+  if (isIterable && typeof given !== "string" && !ArrayBuffer.isView(given)) return [...given];
   throw invalid(`${name} is no list: give an array`);
 }
 

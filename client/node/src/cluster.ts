@@ -130,17 +130,17 @@ export class Cluster implements Connections {
   }
 
   isConnectedBesides(addresses: readonly string[]): boolean {
-    return [...this.#members.values()].some(({ address, link }) => link?.isUsable && !addresses.includes(address));
+    return this.#members.values().some(({ address, link }) => link?.isUsable && !addresses.includes(address));
   }
 
   /** Whether a node besides the `deniers` may yet serve the credentials of `generation`. */
   mayAdmit(deniers: readonly string[], generation: number): boolean {
-    return [...this.#members.values()].some((member) =>
+    return this.#members.values().some((member) =>
       !deniers.includes(member.address) && member.mayAdmit(generation));
   }
 
   hasHealthyOther(than: Member): boolean {
-    return [...this.#members.values()].some((member) => member !== than && member.isHealthy);
+    return this.#members.values().some((member) => member !== than && member.isHealthy);
   }
 
   /** Returns the first healthy owner that the call has not tried, or else the next best node. Adds it to `tried`. */
@@ -205,7 +205,7 @@ export class Cluster implements Connections {
     const isLeft = (address: string): boolean =>
       !tried.includes(address) && this.#members.get(address)?.link?.health.isSuspect === false;
     return owners.some(isLeft) ||
-      (owners.some((address) => !this.#members.has(address)) && [...this.#members.keys()].some(isLeft));
+      (owners.some((address) => !this.#members.has(address)) && this.#members.keys().some(isLeft));
   }
 
   /** The number of nodes that the client dials. */

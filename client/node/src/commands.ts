@@ -66,8 +66,8 @@ async function endWait(link: Link, order: Partial<ExecuteRequest>, answered: Abo
 /** Makes one attempt. If the client closes meanwhile, it tells the node to end the command's wait, if there is one. */
 async function ask({ cluster, signal }: Scope, attempts: Attempts, link: Link, request: Partial<ExecuteRequest>,
   bytes: number): Promise<ExecuteReply | Failure> {
-  let onSent!: () => void;
-  const until = attempts.deadline, waitId = randomBits(), sent = new Promise<void>((resolve) => { onSent = resolve; });
+  const { promise: sent, resolve: onSent }: PromiseWithResolvers<void> = Promise.withResolvers();
+  const until = attempts.deadline, waitId = randomBits();
   const limits = { until, attempts, bytes, signals: [signal], onSent };
   const asked = link.singles.ask(EXECUTE, { ...request, waitId }, limits);
   const answer = await within(asked, Infinity, cluster.life.closing);

@@ -10,7 +10,7 @@ import { HANG_UP, hostOf, SCHEME } from "./sockets.js";
 const MESSAGE_BYTES_MAX = 512 << 20;
 const WINDOW_BYTES = 4 << 20;
 const PING_MS = 20_000;
-// grpc-js would send an IP address as the TLS server name. TLS forbids that and Node.js warns of it, so channels to an
+// grpc-js would send an IP address as the TLS server name. TLS forbids that and Node.js refuses it, so channels to an
 // IP address send this placeholder.
 const NAMELESS = { "grpc.ssl_target_name_override": "henge.invalid" };
 const CHANNEL = { "grpc.enable_http_proxy": 0, "grpc.enable_retries": 0, "grpc.enable_channelz": 0,

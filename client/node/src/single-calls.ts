@@ -91,8 +91,7 @@ export class SingleCalls {
     debt: Debt, onClosed?: () => void): Promise<R | Failure> {
     const { address, closed, pulse } = this.link;
     if (closed.aborted) return gone(address);
-    let settle!: (answer: R | Failure) => void;
-    const answered = new Promise<R | Failure>((resolve) => { settle = resolve; });
+    const { promise: answered, resolve: settle } = Promise.withResolvers<R | Failure>();
     const call = this.channel.client.makeUnaryRequest(`/henge.v1.${method.name}`, encoder(method.request),
       decoder(method.reply), request, this.channel.metadata, (error, reply) => {
         const answer = error ? failureOf(address, error) : reply as R;

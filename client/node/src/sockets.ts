@@ -14,8 +14,8 @@ function endpointOf(host: string, port: number, hangUp: AbortSignal): experiment
   const address = {
     host,
     port,
-    // After a failed attempt, grpc-js dials once more even if the channel has closed meanwhile. net.connect ignores a
-    // signal that is aborted already, so nothing would ever end that socket. This error fails the dial instead.
+    // After a failed attempt, grpc-js dials once more even if the channel has closed meanwhile. net.connect dials
+    // despite a signal that is aborted already, so nothing would ever end that socket. This error fails the dial.
     get signal(): AbortSignal {
       hangUp.throwIfAborted();
       return hangUp;

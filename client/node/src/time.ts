@@ -4,7 +4,7 @@ import { TIMER_MAX_MS } from "./checks.js";
 
 export type Signals = readonly (AbortSignal | undefined)[];
 
-/** The listeners of one signal. They share one event listener, since Node.js warns of more than ten. */
+/** The listeners of one signal. They share one event listener, since Node.js searches them all to add another. */
 class Listeners extends Set<() => void> {
   readonly callAll = (): void => {
     for (const listener of this) listener();

@@ -1,7 +1,7 @@
 // Helpers for the generated messages: 64-bit numbers, and encoding and decoding.
 //
-// protobufjs looks for the packages `long` and `buffer` at run time, and a bundle hides them. It then returns rounded
-// numbers and plain arrays. So the numbers are read here, and nothing else relies on these packages.
+// If protobufjs can't load the package `long`, as in a bundle that leaves it out, it silently returns rounded numbers.
+// So the numbers are read here, and nothing else relies on that package.
 import { randomFillSync } from "node:crypto";
 import { type Long, Reader, Writer } from "protobufjs/minimal.js";
 

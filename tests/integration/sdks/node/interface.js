@@ -4,7 +4,7 @@ import { stdout } from "node:process";
 import ts from "typescript";
 
 const program = ts.createProgram(["dist/index.d.ts"], { strict: true, skipLibCheck: true, types: ["node"],
-  target: ts.ScriptTarget.ES2022, lib: ["lib.es2023.d.ts"], module: ts.ModuleKind.NodeNext });
+  target: ts.ScriptTarget.ES2025, lib: ["lib.es2025.d.ts"], module: ts.ModuleKind.NodeNext });
 const checker = program.getTypeChecker();
 const resolved = (symbol) => symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
 const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile("dist/index.d.ts")));

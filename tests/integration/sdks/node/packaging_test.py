@@ -123,9 +123,10 @@ class Ways(SdkTest):
 
 
 class LowestTest(Ways):
-    NODE = f"nodejs={lowest(MANIFEST['engines']['node'])}"
+    NODE = f"nodejs={lowest(MANIFEST['engines']['node'])}.1"  # conda-forge has no earlier minor version.
+    # The tools are old on purpose. This TypeScript is the first that reads the declarations of Node.js.
     TOOLS = (*(f"{name}@{lowest(versions)}" for name, versions in MANIFEST["dependencies"].items()), "--save-exact",
-             "jest@29", "esbuild@0.19", "typescript@5.2", "@types/node@20.5")
+             "jest@29", "esbuild@0.19", "typescript@5.6", "@types/node@26.0")
 
     def test_the_sdk_has_no_newer_copies_of_its_dependencies(self) -> None:
         self.assertFalse((self.project / "node_modules/henge-client/node_modules").exists())
