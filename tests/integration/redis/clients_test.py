@@ -2,7 +2,7 @@
 
 Each program in clients/ gets the ports of the nodes, and reports a failure by its exit status. With `plain` it uses an
 unconfigured database, and with `cluster` a spread bucket. The programs' packages are kept in the build directory. They
-need Node.js 20, Go 1.24, Java 17 and Maven.
+need Node.js 26, Go 1.27, Java 25 and Maven.
 """
 
 import itertools

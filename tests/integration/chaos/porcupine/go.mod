@@ -1,8 +1,8 @@
 module judge
 
-go 1.19
+go 1.27.0
 
 require (
-	github.com/anishathalye/porcupine v1.0.2
+	github.com/anishathalye/porcupine v1.3.1
 	olympos.io/encoding/edn v0.0.0-20201019073823-d3554ca0b0a3
 )
