@@ -8,10 +8,13 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.release>17</maven.compiler.release>
-    <grpc.version>1.73.0</grpc.version>
-    <protobuf.version>3.25.8</protobuf.version>
-    <!-- Its code runs with each protobuf-java from this release on, whichever one the application has. -->
+    <maven.compiler.release>25</maven.compiler.release>
+    <!-- The newest release of which all parts are published: 1.87.0 has only grpc-netty-shaded. -->
+    <grpc.version>1.86.0</grpc.version>
+    <!-- Applications get this release, with which Java doesn't warn of sun.misc.Unsafe. See "own-build" below. -->
+    <protobuf.version>4.37.1</protobuf.version>
+    <!-- Its code runs with each protobuf-java from this release on, whichever one the application has. The code of a
+         newer protoc would not run with an older library, such as one that a framework pins. -->
     <protoc.version>3.21.7</protoc.version>
     <!-- The tests need a cluster, so an installation only compiles them. The profile "cluster" runs them. -->
     <skipTests>true</skipTests>
@@ -50,13 +53,13 @@
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-      <version>2.11.0</version>
+      <version>2.15.0</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>5.11.4</version>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -70,6 +73,27 @@
       </extension>
     </extensions>
     <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>${maven.compiler.release}</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.xolstice.maven.plugins</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
@@ -97,19 +121,19 @@
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.2</version>
+        <version>3.7.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <!-- The jar of an earlier build already has the private copies. -->
           <forceCreation>true</forceCreation>
@@ -120,7 +144,7 @@
            henge.shaded. The other packages must keep the original names, which takes two steps. -->
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.0</version>
+        <version>3.6.2</version>
         <configuration>
           <createDependencyReducedPom>false</createDependencyReducedPom>
         </configuration>
@@ -163,7 +187,7 @@
                     <exclude>META-INF/proguard/**</exclude>
                     <exclude>META-INF/versions/**</exclude>
                     <exclude>META-INF/services/reactor.*</exclude>
-                    <exclude>META-INF/io.netty.versions.properties</exclude>
+                    <exclude>META-INF/*.netty.versions.properties</exclude>
                     <exclude>META-INF/INDEX.LIST</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>META-INF/LICENSE</exclude>
@@ -225,7 +249,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
         <executions>
           <execution>
             <goals>
@@ -236,7 +260,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
-        <version>3.11.2</version>
+        <version>3.12.0</version>
         <configuration>
           <excludePackageNames>henge.bundled:henge.internal:henge.v1</excludePackageNames>
           <doclint>all,-missing</doclint>
@@ -252,11 +276,11 @@
       </plugin>
       <plugin>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.3</version>
+        <version>3.2.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-checkstyle-plugin</artifactId>
@@ -269,7 +293,7 @@
           <dependency>
             <groupId>com.puppycrawl.tools</groupId>
             <artifactId>checkstyle</artifactId>
-            <version>10.21.1</version>
+            <version>14.6.0</version>
           </dependency>
         </dependencies>
       </plugin>
@@ -277,6 +301,19 @@
   </build>
 
   <profiles>
+    <!-- Classes that are compiled against protobuf-java 4 fail to load with 3, but the reverse works. Maven leaves
+         this profile off when it reads this file as a dependency. -->
+    <profile>
+      <id>own-build</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/java/henge</exists>
+        </file>
+      </activation>
+      <properties>
+        <protobuf.version>3.25.9</protobuf.version>
+      </properties>
+    </profile>
     <profile>
       <id>cluster</id>
       <properties>

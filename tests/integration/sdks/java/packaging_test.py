@@ -23,15 +23,20 @@ PAGE = (TOP / "docs/reference/sdks/java.md").read_text()
 SDK = re.findall(r"```xml\n(.*?)```", PAGE, re.DOTALL)[0]
 HELLO = re.findall(r"```java\n(.*?)```", PAGE, re.DOTALL)[0]
 GREETING = "hello, world"
+NATIVE, UNSAFE = (re.findall(f"`({flag}=.*?)`", PAGE)[0]
+                  for flag in ("--enable-native-access", "--sun-misc-unsafe-memory-access"))
+JVM_WARNING = re.compile("WARNING: .* has been called")
 FOLDER = Path()
 
 
-def run(*command: object, directory: Path, timeout: int = COMMAND_S) -> str:
+def run(*command: object, directory: Path, timeout: int = COMMAND_S, may_warn: bool = True) -> str:
     environment = {**os.environ, "MAVEN_OPTS": " ".join([*QUICK, os.environ.get("MAVEN_OPTS", "")])}
     done = subprocess.run([*map(str, command)], cwd=directory, env=environment, text=True, capture_output=True,
                           stdin=subprocess.DEVNULL, timeout=timeout, check=False)
     if done.returncode != 0:
         raise AssertionError(f"{command} ended with status {done.returncode}:\n{done.stdout[-8000:]}{done.stderr}")
+    if JVM_WARNING.search(done.stderr) and not may_warn:
+        raise AssertionError(f"{command} has warned:\n{done.stderr}")
     return done.stdout
 
 
@@ -84,11 +89,11 @@ class Project:
             directory=self.root)
         self.libraries = (self.root / "libraries").read_text()
 
-    def java(self, *arguments: object) -> str:
-        return run("java", *QUICK, *arguments, directory=self.root, timeout=PROGRAM_S)
+    def java(self, *arguments: object, may_warn: bool = False) -> str:
+        return run("java", *QUICK, *arguments, directory=self.root, timeout=PROGRAM_S, may_warn=may_warn)
 
-    def main(self, *arguments: object) -> str:
-        return self.java("-cp", f"target/classes:{self.libraries}", *arguments)
+    def main(self, *arguments: object, may_warn: bool = False) -> str:
+        return self.java("-cp", f"target/classes:{self.libraries}", *arguments, may_warn=may_warn)
 
 
 class PackagingTest(unittest.TestCase):
@@ -108,14 +113,14 @@ class PackagingTest(unittest.TestCase):
         self.assertIn("henge/Bucket.html", names("-javadoc"))
         # Anything else could collide with a library of the application.
         self.assertEqual([name for name in names("") if not name.startswith(("henge/", "META-INF/"))], [])
-        self.assertEqual([name for name in names("") if re.match("META-INF/services/(?!henge|$)", name)], [])
+        self.assertEqual([name for name in names("") if re.match(r"META-INF/(services/(?!henge|$)|io\.)", name)], [])
 
     def test_fat_jars(self) -> None:
         descriptor = "<descriptorRefs><descriptorRef>jar-with-dependencies</descriptorRef></descriptorRefs>"
         for maker, jar in (
-                (plugin("maven-shade-plugin", "3.6.0", "shade"), "app"),
-                (plugin("maven-shade-plugin", "3.6.0", "shade", "<minimizeJar>true</minimizeJar>"), "app"),
-                (plugin("maven-assembly-plugin", "3.7.1", "single", descriptor), "app-jar-with-dependencies")):
+                (plugin("maven-shade-plugin", "3.6.2", "shade"), "app"),
+                (plugin("maven-shade-plugin", "3.6.2", "shade", "<minimizeJar>true</minimizeJar>"), "app"),
+                (plugin("maven-assembly-plugin", "3.8.0", "single", descriptor), "app-jar-with-dependencies")):
             with self.subTest(maker):
                 project = Project(self.endpoints, plugin=maker)
                 self.assertIn(GREETING, project.java("-cp", f"target/{jar}.jar", "Hello"))
@@ -124,17 +129,18 @@ class PackagingTest(unittest.TestCase):
         group = "<groupId>org.springframework.boot</groupId>"
         project = Project(
             self.endpoints, "Boot", dependencies=SDK + dependency("org.springframework.boot:spring-boot-starter:"),
-            parent=f"<parent>{group}<artifactId>spring-boot-starter-parent</artifactId><version>3.5.16</version>"
+            parent=f"<parent>{group}<artifactId>spring-boot-starter-parent</artifactId><version>4.2.1</version>"
                    "<relativePath/></parent>",
             plugin=f"<plugin>{group}<artifactId>spring-boot-maven-plugin</artifactId></plugin>")
         self.assertIn(GREETING, project.java("-jar", "target/app.jar", f"--endpoints={self.endpoints}"))
 
     def test_beside_jetcd(self) -> None:
-        old, new = dependency("io.etcd:jetcd-core:0.7.7"), dependency("io.etcd:jetcd-core:0.8.5")
+        old, new = dependency("io.etcd:jetcd-core:0.7.7"), dependency("io.etcd:jetcd-core:0.8.7")
         # The order of the dependencies decides which jars of gRPC Maven takes from which release.
         for dependencies in new + SDK, SDK + new, without_grpc("*") + old:
             with self.subTest(dependencies):
-                output = Project(self.endpoints, "Etcd", dependencies=dependencies).main("Etcd", self.endpoints)
+                project = Project(self.endpoints, "Etcd", dependencies=dependencies)
+                output = project.main("Etcd", self.endpoints, may_warn=True)
                 self.assertIn("UNIMPLEMENTED", output)
                 self.assertIn(GREETING, output)
 
@@ -143,12 +149,12 @@ class PackagingTest(unittest.TestCase):
         self.assertGreater(len(set(re.findall(r"/grpc-[a-z-]+/([0-9.]+)/", project.libraries))), 1)
         self.assertIn(GREETING, project.main("Hello"))
 
-    def test_the_stubs_work_with_the_grpc_that_comes_along_and_with_a_newer_one(self) -> None:
-        newer = (dependency("io.grpc:grpc-bom:1.85.1", "<type>pom</type><scope>import</scope>")
-                 + dependency("com.google.protobuf:protobuf-java:4.36.2"))
-        for managed in "", newer:
+    def test_the_stubs_work_with_the_grpc_that_comes_along_and_with_an_older_one(self) -> None:
+        older = (dependency("io.grpc:grpc-bom:1.73.0", "<type>pom</type><scope>import</scope>")
+                 + dependency("com.google.protobuf:protobuf-java:3.25.9"))
+        for managed, flags in ("", [NATIVE]), (older, [NATIVE, UNSAFE]):
             with self.subTest(managed):
-                output = Project(self.endpoints, "Stubs", managed=managed).main("Stubs", self.endpoints)
+                output = Project(self.endpoints, "Stubs", managed=managed).main(*flags, "Stubs", self.endpoints)
                 self.assertIn("nodes: 1", output)
                 self.assertIn(GREETING, output)
 
@@ -156,11 +162,13 @@ class PackagingTest(unittest.TestCase):
         project = Project(self.endpoints, managed=dependency("com.google.protobuf:protobuf-java:3.21.7"),
                           dependencies=without_grpc("grpc-netty-shaded", "grpc-stub"))
         self.assertNotIn("grpc-core", project.libraries)
-        self.assertIn(GREETING, project.main("Hello"))
+        self.assertIn(GREETING, project.main(UNSAFE, "Hello"))
+        with self.assertRaisesRegex(AssertionError, "(?s)has warned.*sun.misc.Unsafe"):
+            project.main("Hello")
 
     def test_a_protobuf_that_is_too_old_is_named(self) -> None:
         project = Project(self.endpoints, "Dial", managed=dependency("com.google.protobuf:protobuf-java:3.5.1"))
-        self.assertRegex(project.main("Dial", self.endpoints), "^INTERNAL .*protobuf-java 3.21.7")
+        self.assertRegex(project.main(UNSAFE, "Dial", self.endpoints), "^INTERNAL .*protobuf-java 3.21.7")
 
 
 class NamesAndKeysTest(unittest.TestCase):

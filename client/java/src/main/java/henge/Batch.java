@@ -44,7 +44,7 @@ final class Batch<K, T> {
 
   Batch(Call whole, Collection<K> keys, int valueBytesMax, Function<K, CompletableFuture<T>> call) {
     this.whole = whole;
-    this.window = Math.max(Math.min(BYTES_MAX / Math.max(valueBytesMax, 1), WINDOW_MAX), 1);
+    this.window = Math.clamp(BYTES_MAX / Math.max(valueBytesMax, 1), 1, WINDOW_MAX);
     Set<K> distinct = new LinkedHashSet<>(keys);
     this.unsent = distinct.iterator();
     this.call = call;

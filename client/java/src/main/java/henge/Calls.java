@@ -25,8 +25,8 @@ final class Calls {
   private static final double TELL_S = 1;
   private static final double COMPLETE_S = 1;
   private static final Consumer<Throwable> UNHOOKED = error -> {};
-  /** Set while a thread does a part of an open call. close() still admits the calls that such a part makes. */
-  private static final ThreadLocal<Calls> IN_CALL = new ThreadLocal<>();
+  /** Bound while a thread does a part of an open call. close() still admits the calls that such a part makes. */
+  private static final ScopedValue<Calls> IN_CALL = ScopedValue.newInstance();
 
   /** A watch, or a wait for a lock. */
   interface Wait {
@@ -75,7 +75,7 @@ final class Calls {
     // The entry comes first, so that close() either finds the call or has it refused.
     open.add(entry);
     try {
-      if (closing && operation != Operation.UNLOCK && IN_CALL.get() != this) {
+      if (closing && operation != Operation.UNLOCK && !(IN_CALL.isBound() && IN_CALL.get() == this)) {
         throw closed();
       }
       double now = Loop.now();
@@ -101,13 +101,7 @@ final class Calls {
 
   /** Runs a part of an open call: it begins one call of a batch, or runs a function or a resolver. */
   <T> T asPartOfCall(Supplier<T> part) {
-    Calls outer = IN_CALL.get();
-    IN_CALL.set(this);
-    try {
-      return part.get();
-    } finally {
-      IN_CALL.set(outer);
-    }
+    return ScopedValue.where(IN_CALL, this).call(part::get);
   }
 
   private Consumer<Throwable> beginHook(Operation operation, String bucket) {

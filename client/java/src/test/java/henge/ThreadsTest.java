@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 class ThreadsTest extends Nodes {
   private static final Duration HOUR = Duration.ofHours(1);
   private static final int CALLBACKS_MAX = 128;
+  private static final int VIRTUAL_THREADS = 2_000;
 
   private HengeClient on(Executor executor) {
     return HengeClient.builder(ENDPOINTS).timeout(LONG).executor(executor).connect();
@@ -47,9 +48,12 @@ class ThreadsTest extends Nodes {
 
   /** Interrupts the waiter once it waits, and returns what it throws. */
   private static Throwable interrupted(Callable<?> waiter) {
+    return interrupted(Thread.ofPlatform(), waiter);
+  }
+
+  private static Throwable interrupted(Thread.Builder kind, Callable<?> waiter) {
     var task = new FutureTask<>(waiter);
-    var thread = new Thread(task);
-    thread.start();
+    Thread thread = kind.start(task);
     while (thread.getState() != Thread.State.WAITING && thread.getState() != Thread.State.TIMED_WAITING) {
       assertFalse(task.isDone());
       Thread.yield();
@@ -120,6 +124,47 @@ class ThreadsTest extends Nodes {
     assertEquals(Code.CANCELLED, assertThrows(NotApplied.class, () -> bucket.delete(key)).code());
     assertTrue(Thread.interrupted());
     assertEquals(1, bucket.get(key).values().size());
+  }
+
+  /** No update goes on until all are within their function, so calls that kept their carrier threads would hang. */
+  @Test
+  void moreVirtualThreadsThanAnyPoolHasMayBlockInCalls() throws Exception {
+    var inside = new CountDownLatch(VIRTUAL_THREADS);
+    var gate = new CompletableFuture<Void>();
+    BlockingBucket bucket = plain.blocking();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var reads = IntStream.range(0, VIRTUAL_THREADS).mapToObj(at -> threads.submit(() -> {
+        bucket.update(key + at, _ -> {
+          assertTrue(Thread.currentThread().isVirtual());
+          inside.countDown();
+          gate.join();
+          return Edit.put("v" + at);
+        });
+        return plain.get(key + at).join().text();
+      })).toList();
+      inside.await();
+      gate.complete(null);
+      for (int at = 0; at < VIRTUAL_THREADS; at++) {
+        assertEquals(Optional.of("v" + at), reads.get(at).get());
+      }
+    }
+  }
+
+  @Test
+  void aClientMayLiveOnVirtualThreadsFromItsStartToItsClose() throws Exception {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      threads.submit(() -> {
+        try (HengeClient other = on(threads)) {
+          other.bucket("default").update(key, _ -> Edit.put("virtual: " + Thread.currentThread().isVirtual())).join();
+          assertEquals(List.of(Optional.of("virtual: true")),
+              other.bucket("default").blocking().range(Range.prefix(key)).map(Read::text).toList());
+          BlockingBucket locks = other.bucket("linearizable").blocking();
+          assertTrue(locks.lock(key, HOUR, LONG).isHeld());
+          assertInstanceOf(NotApplied.class, interrupted(Thread.ofVirtual(), () -> locks.lock(key, HOUR, HOUR)));
+        }
+      }).get();
+    }
+    assertEquals(Optional.empty(), control.leader(key).join());
   }
 
   @Test

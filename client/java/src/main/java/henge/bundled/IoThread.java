@@ -1,7 +1,8 @@
 package henge.bundled;
 
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -11,7 +12,8 @@ import java.util.concurrent.TimeUnit;
 public final class IoThread {
   private static final int END_S = 5;
 
-  final EventLoop loop = new NioEventLoopGroup(1, new DefaultThreadFactory("henge-io", true)).next();
+  final EventLoop loop =
+      new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("henge-io", true), NioIoHandler.newFactory()).next();
 
   /** Starts the thread now, so that its maker learns if the system has none to give. */
   public IoThread() {

@@ -41,15 +41,15 @@ final class JsonShapes {
     if (!seen.add(type)) {
       return;
     }
-    if (type instanceof ParameterizedType generic) {
-      check(generic.getRawType(), seen);
-      Arrays.stream(generic.getActualTypeArguments()).forEach(argument -> check(argument, seen));
-    } else if (type instanceof GenericArrayType array) {
-      check(array.getGenericComponentType(), seen);
-    } else if (type instanceof WildcardType wildcard) {
-      check(wildcard.getUpperBounds()[0], seen);
-    } else if (type instanceof Class<?> plain && JsonScalars.of(plain) == null && !plain.isEnum()) {
-      checkClass(plain, seen);
+    switch (type) {
+      case ParameterizedType generic -> {
+        check(generic.getRawType(), seen);
+        Arrays.stream(generic.getActualTypeArguments()).forEach(argument -> check(argument, seen));
+      }
+      case GenericArrayType array -> check(array.getGenericComponentType(), seen);
+      case WildcardType wildcard -> check(wildcard.getUpperBounds()[0], seen);
+      case Class<?> plain when JsonScalars.of(plain) == null && !plain.isEnum() -> checkClass(plain, seen);
+      default -> { }
     }
   }
 

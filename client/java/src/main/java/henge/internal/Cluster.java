@@ -181,7 +181,7 @@ public final class Cluster {
     Link choice = owners.isEmpty() || !tried.isEmpty() ? null : ready.get(owners.get(0));
     if (choice == null || choice.health.avoidUntil > now) {
       choice = inOrder(owners, spread).stream().min(Comparator
-          .comparing((Link link) -> !tried.isEmpty() && tried.get(tried.size() - 1).equals(link.address))
+          .comparing((Link link) -> !tried.isEmpty() && tried.getLast().equals(link.address))
           .thenComparing(link -> link.health.avoidUntil > now)
           .thenComparingInt(link -> tried.lastIndexOf(link.address))).orElse(null);
     }

@@ -11,7 +11,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The threads of a client. One thread does all I/O and owns all state of the connections, which therefore needs no
@@ -58,13 +57,9 @@ public final class Loop {
     }
   }
 
+  /** Virtual threads would not do: a few callbacks that compute could keep the news of a lost lock from running. */
   private static ThreadFactory threads(String name) {
-    var numbers = new AtomicInteger();
-    return work -> {
-      var thread = new Thread(null, work, name + "-" + numbers.incrementAndGet(), 0, false);
-      thread.setDaemon(true);
-      return thread;
-    };
+    return Thread.ofPlatform().name(name + "-", 1).daemon().inheritInheritableThreadLocals(false).factory();
   }
 
   /** Callbacks may outlast the client and its I/O thread. Only then do they need the JDK's timer. */

@@ -30,7 +30,7 @@ final class Workers implements Executor {
   static final int SPARES_PER_LOOK = 16;
   static final int SPARES_FOR_OLD_CALLS = 48;
   private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(10);
-  private static final ThreadLocal<Task> RUNNING = new ThreadLocal<>();
+  private static final ScopedValue<Task> RUNNING = ScopedValue.newInstance();
 
   private final int threadsMax;
   private final int sparesMax;
@@ -92,7 +92,7 @@ final class Workers implements Executor {
 
   /** Returns an executor for the tasks of a call that begins now, and that the present thread may wait for. */
   Executor forCaller() {
-    Task origin = RUNNING.get();
+    Task origin = RUNNING.isBound() ? RUNNING.get() : null;
     long call = calls.incrementAndGet();
     return work -> {
       // Skipping these causes keeps the chain of causes short.
@@ -231,9 +231,8 @@ final class Workers implements Executor {
   private void work() {
     Condition wake = lock.newCondition();
     for (Task task = next(wake, null); task != null; task = next(wake, task)) {
-      RUNNING.set(task);
       try {
-        task.work.run();
+        ScopedValue.where(RUNNING, task).run(task.work);
       } catch (RuntimeException | Error thrown) {
         Thread.currentThread().getUncaughtExceptionHandler().uncaughtException(Thread.currentThread(), thrown);
       }
