@@ -1,4 +1,4 @@
-# Faults under load, by the drills of tools/chaos or step by step.
+# Faults under load. Each is a Drill of tools/chaos, or one that the test writes in the same form (own_drill.h).
 henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_lock_fault_test.cc henged_update_fault_test.cc
   henged_redis_fault_test.cc
   DEPS henge_fault_run henge_chaos LABELS chaos TIMEOUT 180)

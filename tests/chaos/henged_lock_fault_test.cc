@@ -1,6 +1,5 @@
 // Sixteen clients share four locks and a counter while five real nodes die, stop and are cut off.
 #include <gtest/gtest.h>
-#include <csignal>
 
 #include <array>
 #include <atomic>
@@ -14,10 +13,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "henge/admin.h"
+#include "absl/strings/str_join.h"
 #include "henge/lock.h"
 #include "henge/watch.h"
-#include "tests/integration/harness/henged_cluster.h"
+#include "tests/chaos/own_drill.h"
 
 namespace henge::chaos {
 namespace henged_lock_fault_test {
@@ -50,17 +49,34 @@ class Resource {
   std::shared_ptr<Lock> last_;
 };
 
-class HengedLockFault : public ::testing::Test {
- protected:
-  void SetUp() override {
-    cluster_.UseMesh();
-    ASSERT_TRUE(cluster_.StartAll());
-    for (int i = 0; i < kNodes; ++i) absl::StrAppend(&endpoints_, i == 0 ? "" : ",", cluster_.client_address(i));
-    const auto version = CreateBucket(endpoints_, {.name = kBucket, .kind = "linearizable"}, milliseconds(20'000));
-    ASSERT_TRUE(version.ok()) << version.status();
-    for (int i = 0; i < kNodes; ++i) ASSERT_TRUE(cluster_.AwaitState(i, *version));
+class LockDrill {
+ public:
+  explicit LockDrill(Stage& stage) : stage_(stage) {}
+
+  absl::Status Run() {
+    HENGE_RETURN_IF_ERROR(CreateBucketEverywhere(stage_.cluster, {.name = kBucket, .kind = "linearizable"}));
+    const std::string endpoints = absl::StrJoin(stage_.cluster.ClientAddresses(), ",");
+    HENGE_ASSIGN_OR_RETURN(Client client, Client::Connect(endpoints));
+    HENGE_ASSIGN_OR_RETURN(const LiveMap watched, LiveMap::Open(client, {.bucket = kBucket, .prefix = true}));
+    {
+      std::vector<std::jthread> workers;
+      for (size_t i = 0; i < kClients; ++i) {
+        HENGE_ASSIGN_OR_RETURN(const Client own, Client::Connect(endpoints));
+        workers.emplace_back([this, i, own](const std::stop_token& stop) { Work(i, own, stop); });
+      }
+      HENGE_RETURN_IF_ERROR(AwaitGrantsToAll("before any fault"));
+      HENGE_RETURN_IF_ERROR(Strike(OwnersOf(client, LockName(0))));
+    }
+    const WriteResult count = client.Increment("count", 0, {.bucket = kBucket});
+    HENGE_RETURN_IF_ERROR(count.status);
+    EXPECT_GE(count.number, added_);
+    EXPECT_LE(count.number, added_ + in_doubt_);
+    std::cout << added_ << " increments under a lock, " << in_doubt_ << " in doubt, " << lost_ << " locks lost\n";
+    const std::map<std::string, std::string> final_state = {{"count", absl::StrCat(count.number)}};
+    return AwaitThat("the watcher to see the final state", [&] { return watched.All() == final_state; });
   }
 
+ private:
   static std::string LockName(size_t lock) { return absl::StrCat("lock-", lock); }
 
   void Work(size_t number, Client client, const std::stop_token& stop) {
@@ -81,47 +97,41 @@ class HengedLockFault : public ::testing::Test {
   }
 
   // Waits until each client has got a lock once more, which shows that no client starves.
-  void AwaitGrantsToAll(const std::string& when) {
+  absl::Status AwaitGrantsToAll(const std::string& when) {
     for (size_t i = 0; i < kClients; ++i) {
       const uint64_t before = grants_[i];
-      ASSERT_TRUE(HengedCluster::AwaitTrue([&] { return grants_[i] > before; })) << "client " << i << ", " << when;
+      HENGE_RETURN_IF_ERROR(
+          AwaitThat(absl::StrCat("a grant to client ", i, " ", when), [&] { return grants_[i] > before; }));
     }
+    return absl::OkStatus();
   }
 
-  void Strike(const std::vector<int>& owners) {
-    HengedProcess& first = cluster_.process(owners[0]);
-    first.Signal(SIGSTOP);
-    std::this_thread::sleep_for(kFaultTime);
-    AwaitGrantsToAll("while a sequencer is stopped");
-    first.Signal(SIGCONT);
-    AwaitGrantsToAll("after the stop");
-
-    first.Kill();
-    AwaitGrantsToAll("while a sequencer is dead");
-    ASSERT_TRUE(cluster_.Start(owners[0]) && cluster_.AwaitWhole(owners[0]));
-
-    // The sequencer is cut off from the other nodes twice: first by itself, then together with a second owner, which
-    // gives it a majority of the lock's owners.
-    for (const int cut : {1, 2}) {
-      const std::vector<int> side(owners.begin(), owners.begin() + cut);
-      std::vector<int> other;
-      for (int i = 0; i < kNodes; ++i) {
-        if (std::ranges::count(side, i) == 0) other.push_back(i);
-      }
-      cluster_.mesh().Part(side, other);
+  // All clients must get locks after the fault. If it `leaves_a_majority` of each lock's owners, also while it lasts.
+  absl::Status Inflict(const std::string& text, bool leaves_a_majority, const std::function<absl::Status()>& act) {
+    const auto fault = [&] {
+      HENGE_RETURN_IF_ERROR(act());
       std::this_thread::sleep_for(kFaultTime);
-      if (cut == 1) AwaitGrantsToAll("while a sequencer is cut off");
-      cluster_.mesh().Heal();
-      AwaitGrantsToAll("after a partition");
-    }
-
-    for (const int owner : owners) cluster_.process(owner).Kill();
-    for (const int owner : owners) ASSERT_TRUE(cluster_.Start(owner));
-    AwaitGrantsToAll("after the death of all owners");
+      return leaves_a_majority ? AwaitGrantsToAll("during: " + text) : absl::OkStatus();
+    };
+    HENGE_RETURN_IF_ERROR(stage_.Inflict(text, Micros(0), fault));
+    return AwaitGrantsToAll("after: " + text);
   }
 
-  HengedCluster cluster_{kNodes};
-  std::string endpoints_;
+  absl::Status Strike(const Nodes& owners) {
+    Cluster& cluster = stage_.cluster;
+    const Nodes sequencer = {owners[0]};
+    const auto cut_off = [&](const Nodes& side) {
+      return cluster.SetBothWays(side, Without(cluster.members(), side), {.cut = true});
+    };
+    HENGE_RETURN_IF_ERROR(Inflict("pause a sequencer", true, [&] { return cluster.Strike(sequencer, Blow::kPause); }));
+    HENGE_RETURN_IF_ERROR(Inflict("kill a sequencer", true, [&] { return cluster.Strike(sequencer, Blow::kKill); }));
+    HENGE_RETURN_IF_ERROR(Inflict("cut a sequencer off", true, [&] { return cut_off(sequencer); }));
+    // With a second owner, the smaller side has a majority of the first lock's owners.
+    HENGE_RETURN_IF_ERROR(Inflict("cut two owners off", false, [&] { return cut_off({owners[0], owners[1]}); }));
+    return Inflict("kill all owners", false, [&] { return cluster.Strike(owners, Blow::kKill); });
+  }
+
+  Stage& stage_;
   std::array<Resource, kLocks> resources_;
   std::array<std::atomic<uint64_t>, kClients> grants_{};
   std::atomic<int64_t> added_ = 0;
@@ -129,30 +139,12 @@ class HengedLockFault : public ::testing::Test {
   std::atomic<int64_t> lost_ = 0;
 };
 
-TEST_F(HengedLockFault, NoLockHasTwoHoldersAndEachIncrementCountsOnce) {
-  absl::StatusOr<Client> client = Client::Connect(endpoints_);
-  ASSERT_TRUE(client.ok()) << client.status();
-  const absl::StatusOr<LiveMap> watched = LiveMap::Open(*client, {.bucket = kBucket, .prefix = true});
-  ASSERT_TRUE(watched.ok()) << watched.status();
-  {
-    std::vector<std::jthread> workers;
-    for (size_t i = 0; i < kClients; ++i) {
-      const absl::StatusOr<Client> own = Client::Connect(endpoints_);
-      ASSERT_TRUE(own.ok()) << own.status();
-      workers.emplace_back([this, i, own = *own](const std::stop_token& stop) { Work(i, own, stop); });
-    }
-    AwaitGrantsToAll("before any fault");
-    std::vector<int> owners;
-    for (const NodeAddress& owner : client->Owners(LockName(0))) owners.push_back(std::stoi(owner.name.substr(1)) - 1);
-    Strike(owners);
-  }
-  const WriteResult count = client->Increment("count", 0, {.bucket = kBucket});
-  ASSERT_TRUE(count.ok()) << count.status;
-  EXPECT_GE(count.number, added_);
-  EXPECT_LE(count.number, added_ + in_doubt_);
-  const std::map<std::string, std::string> final_state = {{"count", absl::StrCat(count.number)}};
-  EXPECT_TRUE(HengedCluster::AwaitTrue([&] { return watched->All() == final_state; })) << watched->status();
-  std::cout << added_ << " increments under a lock, " << in_doubt_ << " in doubt, " << lost_ << " locks lost\n";
+TEST(HengedLockFault, NoLockHasTwoHoldersAndEachIncrementCountsOnce) {
+  ExpectDrillHolds({.name = "locks",
+                    .description = "the owners of a lock stop, die and are cut off",
+                    .strike = [](Stage& stage) { return LockDrill(stage).Run(); },
+                    .keeps_quorum = false},
+                   kNodes);
 }
 
 }  // namespace henged_lock_fault_test

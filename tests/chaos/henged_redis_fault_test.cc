@@ -4,10 +4,7 @@
 
 #include <array>
 #include <atomic>
-#include <fstream>
 #include <iostream>
-#include <numeric>
-#include <optional>
 #include <set>
 #include <string>
 #include <thread>
@@ -16,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/messages/resp_value.h"
 #include "henge/admin.h"
-#include "tests/integration/harness/henged_cluster.h"
+#include "tests/chaos/own_drill.h"
 #include "tools/resp/resp_connection.h"
 
 namespace henge::chaos {
@@ -28,17 +25,15 @@ constexpr size_t kClients = 64;
 constexpr size_t kFieldEvery = 4;
 constexpr size_t kHashes = 64;
 
-constexpr std::chrono::seconds kTimeout{30};
-
 // A Redis client that reports a broken connection as an unknown outcome.
 class RedisClient {
  public:
-  explicit RedisClient(const std::string& address) : connection_(RespConnection::Open({address}, kTimeout)) {}
+  explicit RedisClient(const std::string& address) : connection_(RespConnection::Open({address}, kDrillTimeout)) {}
 
   bool open() const { return connection_.ok(); }
 
   RespValue Call(const std::vector<std::string>& words) {
-    const absl::StatusOr<RespValue> reply = open() ? connection_->Call(words, kTimeout) : connection_.status();
+    const absl::StatusOr<RespValue> reply = open() ? connection_->Call(words, kDrillTimeout) : connection_.status();
     if (reply.ok()) return *reply;
     connection_ = reply.status();
     return {.kind = RespValue::Kind::kError, .text = "ERR the outcome is unknown: the connection has ended"};
@@ -48,8 +43,27 @@ class RedisClient {
   absl::StatusOr<RespConnection> connection_;
 };
 
-class HengedRedisFault : public ::testing::Test {
- protected:
+class RedisDrill {
+ public:
+  explicit RedisDrill(Stage& stage) : stage_(stage) {}
+
+  absl::Status Run() {
+    for (const int node : stage_.order) StartClientsOf(node);
+    for (const int node : stage_.order) {
+      HENGE_RETURN_IF_ERROR(AwaitProgress("with all nodes"));
+      const auto kill = [&] {
+        HENGE_RETURN_IF_ERROR(stage_.cluster.Strike({node}, Blow::kKill));
+        return AwaitProgress("without " + NodeName(node), node);
+      };
+      HENGE_RETURN_IF_ERROR(stage_.Inflict("kill " + NodeName(node), Micros(0), kill));
+      StartClientsOf(node);
+    }
+    HENGE_RETURN_IF_ERROR(AwaitProgress("after the kills"));
+    HENGE_RETURN_IF_ERROR(Split());
+    return CheckTotals();
+  }
+
+ private:
   struct Worker {
     std::atomic<uint64_t> added = 0;
     uint64_t unknown = 0;
@@ -76,45 +90,44 @@ class HengedRedisFault : public ::testing::Test {
     }
   }
 
+  std::string AddressOf(int node) const { return stage_.cluster.RespPort(node).address; }
+
   void StartClientsOf(int node) {
-    ASSERT_TRUE(cluster_.process(node).AwaitReady());
-    std::ifstream ready(cluster_.process(node).ready_path());
-    for (std::string line; std::getline(ready, line);) {
-      if (line.starts_with("resp=")) addresses_[node] = line.substr(line.find('=') + 1);
-    }
     for (size_t i = node; i < kClients; i += kNodes) {
       workers_[i].thread = {};
-      workers_[i].thread = std::jthread(Work, addresses_[node], i, &workers_[i]);
+      workers_[i].thread = std::jthread(Work, AddressOf(node), i, &workers_[i]);
     }
   }
 
   // Waits until each client has acks for increments and a field that it sent after this call. Skips the clients of the
   // node `dead`.
-  void AwaitProgress(const std::string& when, int dead = -1) {
+  absl::Status AwaitProgress(const std::string& when, int dead = -1) {
     std::array<uint64_t, kClients> wanted{};
     for (size_t i = 0; i < kClients; ++i) wanted[i] = NodeOf(i) == dead ? 0 : workers_[i].added + 2 * kFieldEvery;
     for (size_t i = 0; i < kClients; ++i) {
-      ASSERT_TRUE(HengedCluster::AwaitTrue([&] { return workers_[i].added >= wanted[i]; }))
-          << "client " << i << " " << when;
+      HENGE_RETURN_IF_ERROR(
+          AwaitThat(absl::StrCat("acks to client ", i, " ", when), [&] { return workers_[i].added >= wanted[i]; }));
     }
+    return absl::OkStatus();
   }
 
   // Splits the network. The smaller side has two nodes: one owner of the database's partition, and one node that may
   // stand in for an owner.
-  void Split() {
-    const auto key = ExplainKey(cluster_.client_address(0), "redis-0", "count", std::chrono::seconds(10));
-    ASSERT_TRUE(key.ok()) << key.status();
-    const std::vector<int> few = {static_cast<int>(key->owners.at(0)) - 1, static_cast<int>(key->fallbacks.at(0)) - 1};
-    std::vector<int> most(kNodes);
-    std::iota(most.begin(), most.end(), 0);
-    for (const int node : few) std::erase(most, node);
-    cluster_.mesh().Part(few, most);
-    AwaitProgress("in the partition");
-    EXPECT_THAT(RedisClient(addresses_[few[1]]).Call({"INFO"}).text,
-                ::testing::ContainsRegex("henge_replies_not_exclusive:[1-9]"));
-    EXPECT_GT(cluster_.client(few[0]).Figure("henge_typed_replies_total", "false"), 0U);
-    cluster_.mesh().Heal();
-    AwaitProgress("after the partition");
+  absl::Status Split() {
+    Cluster& cluster = stage_.cluster;
+    HENGE_ASSIGN_OR_RETURN(const auto key, ExplainKey(cluster.ClientAddress(0), "redis-0", "count", kDrillTimeout));
+    const Nodes few = {static_cast<int>(key.owners.at(0)) - 1, static_cast<int>(key.fallbacks.at(0)) - 1};
+    const auto cut_off = [&]() -> absl::Status {
+      HENGE_RETURN_IF_ERROR(cluster.SetBothWays(few, Without(cluster.members(), few), {.cut = true}));
+      HENGE_RETURN_IF_ERROR(AwaitProgress("in the partition"));
+      EXPECT_THAT(RedisClient(AddressOf(few[1])).Call({"INFO"}).text,
+                  ::testing::ContainsRegex("henge_replies_not_exclusive:[1-9]"));
+      HENGE_ASSIGN_OR_RETURN(const NodeStatus owner, FetchNodeStatus(cluster.ClientAddress(few[0]), kDrillTimeout));
+      EXPECT_GT(owner.figure("henge_typed_replies_total", "false"), 0U);
+      return absl::OkStatus();
+    };
+    HENGE_RETURN_IF_ERROR(stage_.Inflict("cut off " + NodeNames(few), Micros(0), cut_off));
+    return AwaitProgress("after the partition");
   }
 
   size_t CountLostFields(RedisClient& connection) {
@@ -129,44 +142,39 @@ class HengedRedisFault : public ::testing::Test {
     return lost;
   }
 
-  HengedCluster cluster_{kNodes, {"--resp-listen", "127.0.0.1:0"}};
-  std::array<std::string, kNodes> addresses_;
+  absl::Status CheckTotals() {
+    for (Worker& worker : workers_) worker.thread.request_stop();
+    uint64_t added = 0;
+    uint64_t unknown = 0;
+    for (Worker& worker : workers_) {
+      worker.thread.join();
+      added += worker.added;
+      unknown += worker.unknown;
+    }
+    uint64_t total = 0;
+    for (const int node : stage_.order) {
+      RedisClient connection(AddressOf(node));
+      HENGE_RETURN_IF_ERROR(AwaitThat(absl::StrCat("all ", added, " increments at ", NodeName(node)), [&] {
+        total = static_cast<uint64_t>(connection.Call({"INCRBY", "count", "0"}).integer);
+        return total >= added;
+      }));
+      EXPECT_LE(total, added + unknown);
+      HENGE_RETURN_IF_ERROR(
+          AwaitThat("all fields at " + NodeName(node), [&] { return CountLostFields(connection) == 0; }));
+    }
+    std::cout << added << " acknowledged, " << unknown << " unknown, total " << total << "\n";
+    return absl::OkStatus();
+  }
+
+  Stage& stage_;
   std::array<Worker, kClients> workers_;
 };
 
-TEST_F(HengedRedisFault, EachAcknowledgedIncrementCountsOnceAndNoFieldIsLost) {
-  cluster_.UseMesh();
-  ASSERT_TRUE(cluster_.StartAll());
-  for (int node = 0; node < kNodes; ++node) ASSERT_NO_FATAL_FAILURE(StartClientsOf(node));
-  for (int node = 0; node < kNodes; ++node) {
-    ASSERT_NO_FATAL_FAILURE(AwaitProgress("with all nodes"));
-    cluster_.process(node).Kill();
-    ASSERT_NO_FATAL_FAILURE(AwaitProgress("without " + HengedCluster::NameOf(node), node));
-    ASSERT_TRUE(cluster_.Start(node) && cluster_.AwaitWhole(node));
-    ASSERT_NO_FATAL_FAILURE(StartClientsOf(node));
-  }
-  ASSERT_NO_FATAL_FAILURE(AwaitProgress("after the kills"));
-  ASSERT_NO_FATAL_FAILURE(Split());
-  for (Worker& worker : workers_) worker.thread.request_stop();
-  uint64_t added = 0;
-  uint64_t unknown = 0;
-  for (Worker& worker : workers_) {
-    worker.thread.join();
-    added += worker.added;
-    unknown += worker.unknown;
-  }
-  uint64_t total = 0;
-  for (const std::string& address : addresses_) {
-    RedisClient connection(address);
-    ASSERT_TRUE(HengedCluster::AwaitTrue([&] {
-      total = static_cast<uint64_t>(connection.Call({"INCRBY", "count", "0"}).integer);
-      return total >= added;
-    })) << total
-        << " of " << added;
-    EXPECT_LE(total, added + unknown);
-    ASSERT_TRUE(HengedCluster::AwaitTrue([&] { return CountLostFields(connection) == 0; }));
-  }
-  std::cout << added << " acknowledged, " << unknown << " unknown, total " << total << "\n";
+TEST(HengedRedisFault, EachAcknowledgedIncrementCountsOnceAndNoFieldIsLost) {
+  ExpectDrillHolds({.name = "redis",
+                    .description = "the nodes die in turn, and then two are cut off",
+                    .strike = [](Stage& stage) { return RedisDrill(stage).Run(); }},
+                   kNodes);
 }
 
 }  // namespace henged_redis_fault_test

@@ -42,13 +42,6 @@ std::vector<std::string> HengedCluster::Flags(int i, const std::string& data_dir
     for (const std::string& flag : TlsFlagsOf(scratch_.path(), NameOf(i))) flags.push_back(flag);
   }
   if (proxies_.contains(i)) flags.push_back("--peer-listen=" + peer_address(i));
-  if (mesh_ != nullptr && i < founders_) {
-    std::string dial;
-    for (int to = 0; to < founders_; ++to) {
-      if (to != i) dial += (dial.empty() ? "" : ",") + NameOf(to) + "=" + mesh_->address(i, to);
-    }
-    flags.push_back("--peer-dial=" + dial);
-  }
   flags.insert(flags.end(), more_.begin(), more_.end());
   return flags;
 }
@@ -71,8 +64,6 @@ bool HengedCluster::Join() {
   if (!tls_.ca.empty()) Certify(size() - 1);
   return Start(size() - 1);
 }
-
-void HengedCluster::UseMesh() { mesh_ = std::make_unique<ProxyMesh>(ProxyMesh::Open(peer_addresses_).value()); }
 
 void HengedCluster::UseTls() {
   tls_ = MakeAuthorities(scratch_.path()).value();

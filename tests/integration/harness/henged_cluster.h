@@ -13,7 +13,6 @@
 #include "henge/tls.h"
 #include "tests/integration/harness/henged_process.h"
 #include "tests/integration/harness/raw_client.h"
-#include "tools/chaos/network/proxy_mesh.h"
 #include "tools/chaos/network/tcp_proxy.h"
 
 namespace henge::chaos {
@@ -31,8 +30,6 @@ class HengedCluster {
 
   // Gives each member the addresses of the next one, and lists them so. To be called while none runs.
   void ExchangeAddresses();
-  // Puts a proxy on each link between two members. To be called before the first start.
-  void UseMesh();
   // Encrypts all connections, with certificates as `henge pki` makes them. To be called before the first start.
   void UseTls();
   // The next process of member `i` is of this program; empty: the one that was built with this test.
@@ -57,7 +54,6 @@ class HengedCluster {
   HengedProcess& process(int i) { return *members_[static_cast<size_t>(i)]; }
   RawClient& client(int i) { return *clients_[static_cast<size_t>(i)]; }
   TcpProxy& proxy(int i) { return *proxies_.at(i); }
-  ProxyMesh& mesh() { return *mesh_; }
   const TempDir& scratch() const { return scratch_; }
   // The files that clients need; empty without encryption.
   const TlsOptions& tls() const { return tls_; }
@@ -79,7 +75,6 @@ class HengedCluster {
   std::vector<std::string> more_;
   std::map<int, std::string> programs_;
   std::map<int, std::unique_ptr<TcpProxy>> proxies_;
-  std::unique_ptr<ProxyMesh> mesh_;
   std::vector<std::unique_ptr<HengedProcess>> members_;
   std::vector<std::unique_ptr<RawClient>> clients_;
 };

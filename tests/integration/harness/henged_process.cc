@@ -1,9 +1,6 @@
 #include "tests/integration/harness/henged_process.h"
 
-#include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,6 +13,7 @@
 #include <thread>
 
 #include "core/base/check.h"
+#include "platform/os/child_process.h"
 
 namespace henge::chaos {
 namespace {
@@ -70,21 +68,14 @@ HengedProcess::HengedProcess(const TempDir& scratch, std::vector<std::string> ar
     if (arg.starts_with(ready_flag)) ready_path_ = arg.substr(ready_flag.size());
   }
   args.push_back(ready_flag + ready_path_);
-  std::vector<char*> argv;
-  for (std::string& arg : args) argv.push_back(arg.data());
-  argv.push_back(nullptr);
-  pid_ = fork();
-  HENGE_CHECK(pid_ >= 0);
-  if (pid_ > 0) return;
-  // A test that dies leaves no process behind.
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  const rlimit files{files_max, files_max};
-  if (files_max > 0) setrlimit(RLIMIT_NOFILE, &files);
-  const int out = open(stderr_path_.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-  dup2(out, STDERR_FILENO);
-  dup2(out, STDOUT_FILENO);
-  execv(argv[0], argv.data());
-  _exit(127);
+  if (files_max > 0) {
+    args.insert(args.begin(), {"/bin/sh", "-c", "ulimit -n \"$0\" && exec \"$@\"", std::to_string(files_max)});
+  }
+  // The settings in the environment of whoever runs the tests must not reach the node.
+  const absl::StatusOr<pid_t> started =
+      StartChild({.arguments = std::move(args), .environment = EnvironmentWithout("HENGE_"), .output = stderr_path_});
+  HENGE_CHECK(started.ok());
+  pid_ = *started;
 }
 
 HengedProcess::~HengedProcess() { Kill(); }
