@@ -32,6 +32,14 @@ def need_program(program, package):
     return path
 
 
+def need_toolchain(program: str, release: str) -> str:
+    """The path of a program of which Debian's package is too old."""
+    path = shutil.which(program)
+    if not path:
+        raise Failure(f"{program} is missing: install {release}")
+    return path
+
+
 def need_binary(name, build):
     path = os.path.abspath(os.path.join(build, "bin", name))
     if not os.access(path, os.X_OK):

@@ -159,7 +159,7 @@ class PorcupineTest(DrillCase):
 
     def test_both_accept_a_real_history_and_reject_a_stale_read_in_it(self):
         shutil.copytree(Path(__file__).with_name("porcupine"), self.folder / "go")
-        subprocess.run([processes.need_program("go", "golang-go"), "build", "-mod=mod", "-buildvcs=false"],
+        subprocess.run([processes.need_toolchain("go", "Go 1.27"), "build", "-mod=mod", "-buildvcs=false"],
                        cwd=self.folder / "go", check=True)
         self.assertEqual(set(self.drill("split")), PROMISES)
         self.assertEqual(self.faults, ["partition n1,n2 | n3,n4,n5"])

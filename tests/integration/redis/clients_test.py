@@ -42,8 +42,9 @@ def install(language):
 
 
 def setUpModule():
-    for program, package in (("npm", "npm"), ("go", "golang-go"), ("mvn", "maven"), ("redis-cli", "redis-tools")):
-        processes.need_program(program, package)
+    for program, release in (("npm", "Node.js 26"), ("go", "Go 1.27"), ("mvn", "Java 25 and Maven 3.10")):
+        processes.need_toolchain(program, release)
+    processes.need_program("redis-cli", "redis-tools")
     shutil.copytree(Path(__file__).with_name("clients"), FOLDER, dirs_exist_ok=True)
     with ThreadPoolExecutor(len(STEPS)) as pool:
         list(pool.map(install, STEPS))

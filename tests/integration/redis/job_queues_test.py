@@ -23,7 +23,7 @@ RUN_S = 480
 
 
 def setUpModule():
-    processes.need_program("npm", "npm")
+    processes.need_toolchain("npm", "Node.js 26")
     shutil.copytree(Path(__file__).with_name("job_queues"), FOLDER, dirs_exist_ok=True)
     for step in ([sys.executable, "-m", "venv", "venv"],
                  [PYTHON, "-m", "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt"],
