@@ -4,6 +4,7 @@
 // `scope` null, and uses nothing outside this struct.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>

@@ -1,6 +1,7 @@
 // Routes calls: an immutable snapshot of the ring, with the connection to each member.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>

@@ -3,6 +3,7 @@
 // Apart from sorting, each checker takes time linear in the size of the operations.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
