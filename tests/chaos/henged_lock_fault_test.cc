@@ -98,10 +98,10 @@ class LockDrill {
 
   // Waits until each client has got a lock once more, which shows that no client starves.
   absl::Status AwaitGrantsToAll(const std::string& when) {
+    const std::vector<uint64_t> before(grants_.begin(), grants_.end());
     for (size_t i = 0; i < kClients; ++i) {
-      const uint64_t before = grants_[i];
       HENGE_RETURN_IF_ERROR(
-          AwaitThat(absl::StrCat("a grant to client ", i, " ", when), [&] { return grants_[i] > before; }));
+          AwaitThat(absl::StrCat("a grant to client ", i, " ", when), [&] { return grants_[i] > before[i]; }));
     }
     return absl::OkStatus();
   }

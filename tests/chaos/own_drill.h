@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <functional>
+#include <iostream>
 #include <string>
 #include <vector>
 
@@ -46,7 +47,11 @@ inline Nodes OwnersOf(const Client& client, const std::string& key) {
 inline void ExpectDrillHolds(const Drill& drill, int nodes) {
   LocalCluster cluster({.nodes = nodes, .node_flags = {"--shards=2"}});
   const LoadOptions load{.workloads = {SiblingWorkload()}, .clients = 2, .rate = 20};
-  const absl::StatusOr<DrillResult> result = RunDrill(cluster, {.drill = &drill, .load = load});
+  const auto print_events = [](int second, const SecondRow& /*row*/, const std::string& events) {
+    if (!events.empty()) std::cout << second << " s: " << events << "\n";
+  };
+  const absl::StatusOr<DrillResult> result =
+      RunDrill(cluster, {.drill = &drill, .load = load, .on_second = print_events});
   ASSERT_TRUE(result.ok()) << result.status();
   const absl::StatusOr<History> history = ReadHistory(result->history_path);
   ASSERT_TRUE(history.ok()) << history.status();
