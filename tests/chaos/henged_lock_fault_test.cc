@@ -120,14 +120,13 @@ class LockDrill {
   absl::Status Strike(const Nodes& owners) {
     Cluster& cluster = stage_.cluster;
     const Nodes sequencer = {owners[0]};
-    const auto cut_off = [&](const Nodes& side) {
-      return cluster.SetBothWays(side, Without(cluster.members(), side), {.cut = true});
-    };
     HENGE_RETURN_IF_ERROR(Inflict("pause a sequencer", true, [&] { return cluster.Strike(sequencer, Blow::kPause); }));
     HENGE_RETURN_IF_ERROR(Inflict("kill a sequencer", true, [&] { return cluster.Strike(sequencer, Blow::kKill); }));
-    HENGE_RETURN_IF_ERROR(Inflict("cut a sequencer off", true, [&] { return cut_off(sequencer); }));
+    HENGE_RETURN_IF_ERROR(Inflict("cut a sequencer off", true, [&] { return CutOff(cluster, sequencer); }));
     // With a second owner, the smaller side has a majority of the first lock's owners.
-    HENGE_RETURN_IF_ERROR(Inflict("cut two owners off", false, [&] { return cut_off({owners[0], owners[1]}); }));
+    HENGE_RETURN_IF_ERROR(Inflict("cut two owners off", false, [&] {
+      return CutOff(cluster, {owners[0], owners[1]});
+    }));
     return Inflict("kill all owners", false, [&] { return cluster.Strike(owners, Blow::kKill); });
   }
 

@@ -118,7 +118,7 @@ class RedisDrill {
     HENGE_ASSIGN_OR_RETURN(const auto key, ExplainKey(cluster.ClientAddress(0), "redis-0", "count", kDrillTimeout));
     const Nodes few = {static_cast<int>(key.owners.at(0)) - 1, static_cast<int>(key.fallbacks.at(0)) - 1};
     const auto cut_off = [&]() -> absl::Status {
-      HENGE_RETURN_IF_ERROR(cluster.SetBothWays(few, Without(cluster.members(), few), {.cut = true}));
+      HENGE_RETURN_IF_ERROR(CutOff(cluster, few));
       HENGE_RETURN_IF_ERROR(AwaitProgress("in the partition"));
       EXPECT_THAT(RedisClient(AddressOf(few[1])).Call({"INFO"}).text,
                   ::testing::ContainsRegex("henge_replies_not_exclusive:[1-9]"));

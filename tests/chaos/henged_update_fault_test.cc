@@ -75,8 +75,7 @@ absl::Status Strike(Stage& stage, UpdateLoad& load, Client& client, const CallOp
   HENGE_RETURN_IF_ERROR(
       Inflict(stage, load, "kill " + NodeName(owners[0]), [&] { return cluster.Strike({owners[0]}, Blow::kKill); }));
   HENGE_RETURN_IF_ERROR(AwaitFirstOwner(client, options));
-  return Inflict(stage, load, "cut off " + NodeNames(side),
-                 [&] { return cluster.SetBothWays(side, Without(cluster.members(), side), {.cut = true}); });
+  return Inflict(stage, load, "cut off " + NodeNames(side), [&] { return CutOff(cluster, side); });
 }
 
 absl::Status UpdateStrictly(Stage& stage) {

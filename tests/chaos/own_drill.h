@@ -20,11 +20,17 @@
 
 namespace henge::chaos {
 
-// How long a drill waits for something that must happen.
+// The timeout of a single call, and how long a drill waits for something that must happen.
 inline constexpr std::chrono::seconds kDrillTimeout{30};
+inline constexpr std::chrono::seconds kProgressTimeout{20};
 
 inline absl::Status AwaitThat(const std::string& what, const std::function<bool()>& holds) {
-  return AwaitCondition(kDrillTimeout, [&] { return holds() ? "" : "waited in vain for " + what; });
+  return AwaitCondition(kProgressTimeout, [&] { return holds() ? "" : "waited in vain for " + what; });
+}
+
+// Cuts the links between `side` and all other nodes.
+inline absl::Status CutOff(Cluster& cluster, const Nodes& side) {
+  return cluster.SetBothWays(side, Without(cluster.members(), side), {.cut = true});
 }
 
 // Creates a bucket, and waits until all nodes know it.
