@@ -43,8 +43,13 @@ find_program(HENGE_CCACHE ccache)
 if(HENGE_CCACHE)
   # Paths below the checkout are made relative, so that a second checkout finds the objects of the first. Without the
   # sloppiness ccache refuses every translation unit with a precompiled header.
+  set(compiler_type auto)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    # ccache doesn't recognize a GCC behind a wrapper script, and then shares no precompiled header between checkouts.
+    set(compiler_type gcc)
+  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_COMPILERTYPE=${compiler_type}
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${HENGE_CCACHE})
   add_compile_options($<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
 endif()
