@@ -97,16 +97,18 @@ const (
 	// several touches the last one decides. With no value there, the code is 5 (NOT_FOUND).
 	Op_OP_TOUCH   Op = 4
 	Op_OP_PERSIST Op = 5 // as OP_TOUCH: the values never expire
-	// The rest is for linearizable buckets. If `condition` doesn't hold, the code is 10 (ABORTED), and the reply shows
-	// the key's value and version.
-	Op_OP_SET       Op = 6 // writes a value in the place of the present one
-	Op_OP_DELETE_IF Op = 7 // deletes the value
-	// Adds `delta` to a value that is a decimal integer. A key without a value counts as 0, and only such a key gets the
-	// request's expiry.
+	// Writes a value in the place of the present one, in a linearizable or typed bucket. With CONDITION_ABSENT it also
+	// works in a versioned one. If `condition` doesn't hold, the code is 10 (ABORTED), and the reply from a linearizable
+	// bucket shows the key's value and version.
+	Op_OP_SET       Op = 6
+	Op_OP_DELETE_IF Op = 7 // as OP_SET, but it deletes the value, and never works in a versioned bucket
+	// Adds `delta` to a value that is a decimal integer, in a linearizable or typed bucket. A key without a value counts
+	// as 0, and only such a key gets the request's expiry.
 	Op_OP_INCREMENT Op = 8
-	// Takes the lock for `holder`, with `value` and `ttl_ms`; the same holder may repeat it. The code is 10 (ABORTED)
-	// while another client holds it or is next. With `wait`, the reply comes once the lock is granted, or after a third
-	// of the TTL, 5 seconds at most. Call again at once then, and the holder keeps its place in the queue.
+	// Takes the lock for `holder`, with `value` and `ttl_ms`, in a linearizable bucket; the same holder may repeat it.
+	// The code is 10 (ABORTED) while another client holds it or is next. With `wait`, the reply comes once the lock is
+	// granted, or after a third of the TTL, 5 seconds at most. Call again at once then, and the holder keeps its place in
+	// the queue.
 	Op_OP_LOCK Op = 9
 	// Gives the lock of `holder` with the token `version` a new `ttl_ms`. Code 9 (FAILED_PRECONDITION): it is lost.
 	Op_OP_RENEW Op = 10
@@ -116,11 +118,14 @@ const (
 	Op_OP_COMMAND Op = 12
 	// The same for commands that only read.
 	Op_OP_QUERY Op = 13
-	// Applies all `items` or none: at most 100, each key once, with at most 4 MiB of keys, values and contexts. If the
-	// condition of an item doesn't hold, the code is 10 (ABORTED). Reply.failed_item names the item of any refusal.
+	// This operation and the following ones need cluster version 0.7. It applies all `items` or none, in a typed bucket:
+	// at most 100, each key once, with at most 4 MiB of keys, values and contexts. The keys must have one hash tag,
+	// unless the bucket is a together one. If the condition of an item doesn't hold, the code is 10 (ABORTED).
+	// Reply.failed_item names the item of any refusal.
 	Op_OP_TRANSACT Op = 14
-	// Reads the keys of up to 1,000 `items` at one instant. With code 9 (FAILED_PRECONDITION) the node can't, for example
-	// because their values exceed 4 MiB: get the keys one by one then.
+	// Reads the keys of up to 1,000 `items` at one instant, in a typed bucket and with the same rule for their hash tag.
+	// With code 9 (FAILED_PRECONDITION) the node can't, for example because their values exceed 4 MiB: get the keys one
+	// by one then.
 	Op_OP_GET_MANY Op = 15
 	// Counts the live keys of the range whose prefix is `key`, in a versioned or typed bucket. The node goes on for a
 	// quarter of a second at most, and tells how far it has come in Reply.number, cursor and done. Call again with that
@@ -702,7 +707,7 @@ type Request struct {
 	Items []*Item `protobuf:"bytes,34,rep,name=items,proto3" json:"items,omitempty"`
 	// Of OP_COUNT_RANGE and OP_DELETE_RANGE. Absent = all keys with the prefix.
 	Range *RangeBounds `protobuf:"bytes,35,opt,name=range,proto3" json:"range,omitempty"`
-	// The rest is for linearizable buckets; Op says which operation takes which field.
+	// Of OP_SET and OP_DELETE_IF. Op says which operation takes each of the following fields.
 	Condition Condition `protobuf:"varint,19,opt,name=condition,proto3,enum=henge.gosdk.Condition" json:"condition,omitempty"`
 	// From an earlier Reply.version.
 	Version uint64 `protobuf:"varint,20,opt,name=version,proto3" json:"version,omitempty"`
