@@ -113,7 +113,8 @@ void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
     locks_.at(key).timer.reset();
     Wake(key, 1);
   });
-  if (!state.has_value()) EndSleepsOf(lock, lock.successor, /*is_woken=*/true);
+  // One call of a client may have taken the lock while another one fell asleep, whose answer the client waits for.
+  EndSleepsOf(lock, state.has_value() ? lock.holder : lock.successor, /*is_woken=*/true);
 }
 
 // The waiter's command thus runs right behind the release, in the same turn, and one write stores both. If the lock has

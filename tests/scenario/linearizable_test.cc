@@ -194,6 +194,34 @@ TEST_F(LinearizableScenario, AWaiterThatHasAskedAgainIsWokenByTheRelease) {
   EXPECT_EQ(Run(other_, ClientOp::kGet).version, granted.version) << "the two calls have made one token";
 }
 
+TEST_F(LinearizableScenario, AWaiterThatHasAskedAgainIsWokenByTheExpiry) {
+  ASSERT_TRUE(Call(other_, LockRequest(1, false, /*ttl_ms=*/1000)).status.ok());
+  const SimTime granted = scene_.scheduler().now();
+  scene_.Send(other_, LockRequest(2, true));
+  scene_.Run(milliseconds(100));
+  EXPECT_TRUE(Call(owners_[1], LockRequest(2, true)).status.ok());
+  EXPECT_LT(scene_.scheduler().now() - granted, milliseconds(1100));
+}
+
+// The release arrives before, during and after the turn of the second call.
+TEST_F(LinearizableScenario, AWaiterThatAsksAgainAtTheTimeOfTheReleaseGetsTheLock) {
+  const auto unlock = [this](uint64_t holder) {
+    ClientRequest request = Request(ClientOp::kUnlock);
+    request.holder = holder;
+    return request;
+  };
+  for (std::chrono::microseconds lag{0}; lag < milliseconds(10); lag += std::chrono::microseconds(250)) {
+    ASSERT_TRUE(Call(other_, LockRequest(1, false)).status.ok());
+    scene_.Send(other_, LockRequest(2, true));
+    scene_.Run(milliseconds(100));
+    const SimTime asked = scene_.scheduler().now();
+    scene_.scheduler().At(asked + lag, [&] { scene_.Send(other_, unlock(1)); });
+    ASSERT_TRUE(Call(other_, LockRequest(2, true)).status.ok()) << lag.count() << " microseconds";
+    EXPECT_LT(scene_.scheduler().now() - asked, milliseconds(100)) << lag.count() << " microseconds";
+    ASSERT_TRUE(Call(other_, unlock(2)).status.ok());
+  }
+}
+
 TEST_F(LinearizableScenario, T24ALockAndItsQueueOutliveTheirSequencer) {
   ASSERT_TRUE(Call(other_, LockRequest(1, false, /*ttl_ms=*/5000)).status.ok());
   const SimTime granted = scene_.scheduler().now();
