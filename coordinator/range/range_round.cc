@@ -33,7 +33,7 @@ Task<absl::Status> RangeRound::Run() {
       co_return absl::ResourceExhaustedError("too many large records are being read: try again later");
     if (IsMet()) co_return absl::OkStatus();
     const bool timed_out = core_->env.clock.Now() >= read_.deadline;
-    if (!timed_out && AskMore()) continue;
+    if (!timed_out && (AskMore() || AskAgain())) continue;
     const int owners_in_reach = Count(/*owners=*/true, State::kLate, State::kAnswered);
     const int in_reach = owners_in_reach + Count(/*owners=*/false, State::kLate, State::kAnswered);
     // Even if a quorum has become impossible, the round waits for the owners whose answers are not overdue yet.
@@ -102,25 +102,48 @@ bool RangeRound::AskNext(bool owner) {
   if (next == sources_.end()) return false;
   next->state = State::kAsked;
   next->sent_at = core_->env.clock.Now();
+  Send(static_cast<size_t>(next - sources_.begin()));
+  return true;
+}
+
+// A client that isn't patient asks another node instead. The page may also just be slow, so the budget of hedges keeps
+// an overloaded owner from reading each page twice.
+bool RangeRound::AskAgain() {
+  if (!read_.patient || Count(/*owners=*/true, State::kIdle, State::kIdle) > 0) return false;
+  const MonotonicTime now = core_->env.clock.Now();
+  const auto lost = std::ranges::find_if(sources_, [this, now](const Source& one) {
+    const bool is_awaited = one.state == State::kAsked || one.state == State::kLate;
+    const bool answers_probes = one.is_probed && core_->StandingOf(one.member) == Standing::kWell;
+    return is_awaited && answers_probes && !one.is_repeated && now >= one.sent_at + kPauseMax;
+  });
+  if (lost == sources_.end() || !core_->hedge_budget.TryTake()) return false;
+  lost->is_repeated = true;
+  ++core_->figures.repeats;
+  Send(static_cast<size_t>(lost - sources_.begin()));
+  return true;
+}
+
+void RangeRound::Send(size_t index) {
+  const MemberId member = sources_[index].member;
   ScanRequest request = request_;
-  request.from_hints = !owner;
-  auto done = [inbox = inbox_, index = static_cast<size_t>(next - sources_.begin())](absl::StatusOr<PeerReply> reply) {
+  request.from_hints = !sources_[index].is_owner;
+  auto done = [inbox = inbox_, index](absl::StatusOr<PeerReply> reply) {
     inbox->answers.emplace_back(index, std::move(reply));
     Completion<bool>(inbox->news).Set(true);
   };
   ++core_->figures.range_calls;
-  if (next->member == core_->options.self) {
-    replicas_.Handle(next->member, std::move(request), read_.deadline, std::move(done));
+  if (member == core_->options.self) {
+    replicas_.Handle(member, std::move(request), read_.deadline, std::move(done));
   } else {
-    core_->env.transport.Call(next->member, std::move(request), read_.deadline, std::move(done));
+    core_->env.transport.Call(member, std::move(request), read_.deadline, std::move(done));
   }
-  return true;
 }
 
 void RangeRound::Note(size_t index, absl::StatusOr<PeerReply> reply) {
   HENGE_CHECK(index < sources_.size());
   Source& source = sources_[index];
   if (source.member != core_->options.self) core_->OnReply(source.member, reply.status());
+  if (source.state == State::kAnswered) return;  // Both calls of a repeated page have been answered.
   ScanReply* const page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
   source.state = State::kFailed;
   if (page == nullptr) {

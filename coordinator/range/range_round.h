@@ -4,7 +4,8 @@
 // asks as many owners as the read quorum needs, this node first, and one more owner for each that fails or is late.
 // With a sloppy quorum, a fallback node replaces an owner that has failed or is unreachable, and lists the hinted
 // writes that it keeps. A page takes longer than a get, so a late page doesn't lower a replica's health rating. The
-// round sends that replica a small probe instead (P39).
+// round sends that replica a small probe instead (P39). An owner that answers probes, but not the page, may have lost
+// the call, and is asked once more if no other one can help.
 //
 // The answers count in the shard's memory for reads. One that finds no room there is dropped, and ends the round. A
 // round that asks for few bytes has reserved little. So it asks its peers only once its own node's answer has found
@@ -70,6 +71,7 @@ class RangeRound {
     State state = State::kIdle;
     MonotonicTime sent_at = {};
     bool is_probed = false;
+    bool is_repeated = false;
     ScanReply page = {};
     absl::Status error = {};
   };
@@ -85,6 +87,9 @@ class RangeRound {
   // Asks one more replica if the answered and pending calls are too few for a quorum. Returns true if it has asked one.
   bool AskMore();
   bool AskNext(bool owner);
+  // Repeats one call that may have been lost. Returns true if it has done so.
+  bool AskAgain();
+  void Send(size_t index);
   void Note(size_t index, absl::StatusOr<PeerReply> reply);
   // Makes `room_` cover `page` too. Returns false if there is no room.
   bool Cover(const ScanReply& page);

@@ -30,8 +30,6 @@ TEST(RefusalTest, I23NoRequestFailsThatCountsOrDeletesARange) {
     RefusalRunOptions options = RefusalRunOptions::FromSeed(seed);
     options.uses_ranges = true;
     options.clients = 6;
-    // A page that needs all owners may miss the return of one that has lost power.
-    options.quorum_max = 2;
     const RefusalRunResult result = RunThroughOutages(options);
     for (const Violation& found : result.violations) ADD_FAILURE() << "seed " << seed << ": " << found.what;
     EXPECT_GT(result.requests, 150) << "seed " << seed;

@@ -168,7 +168,7 @@ class RefusalRun {
     const std::string key = KeyFor(op);
     Ask ask{.patience = kJudgedDeadline};
     std::vector<int> owners = scene_.Owners(key);
-    ask.quorum = std::min(static_cast<uint32_t>(1 + random_.Below(owners.size())), options_.quorum_max);
+    ask.quorum = static_cast<uint32_t>(1 + random_.Below(owners.size()));
     ask.strict = random_.OneIn(2);
     if (op == ClientOp::kTouch) ask.expires_at_ms = scene_.WallMs() + kTouchMs;
     std::rotate(owners.begin(), owners.begin() + static_cast<int>(random_.Below(owners.size())), owners.end());

@@ -57,7 +57,6 @@ struct RefusalRunOptions {
   int clients = 12;
   Duration duration = std::chrono::seconds(12);
   PlantedBug bug = PlantedBug::kNone;
-  uint32_t quorum_max = UINT32_MAX;
   bool uses_ranges = false;  // If true, clients only put keys, and count and delete ranges.
 
   // The seed chooses among everything.
