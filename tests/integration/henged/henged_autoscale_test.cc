@@ -1,10 +1,7 @@
 // `henge cluster autoscale` on real processes: load brings two more nodes, and its end takes them away, while clients
 // read and write (no failed request, no lost write).
-#include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -22,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/cluster_state.h"
 #include "henge/admin.h"
+#include "platform/os/child_process.h"
 #include "tests/integration/harness/checked_load.h"
 #include "tests/integration/harness/henged_cluster.h"
 
@@ -47,19 +45,13 @@ class AutoscaleProcess {
  public:
   AutoscaleProcess(std::vector<std::string> args, const std::string& log) : log_(log) {
     args.insert(args.begin(), {HENGE_BINARY, "cluster", "autoscale"});
-    std::vector<char*> argv;
-    for (std::string& arg : args) argv.push_back(arg.data());
-    argv.push_back(nullptr);
-    pid_ = fork();
-    if (pid_ > 0) return;
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    dup2(open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600), STDERR_FILENO);
-    execv(argv[0], argv.data());
-    _exit(127);
+    pid_ = StartChild({.arguments = std::move(args), .environment = EnvironmentWithout("HENGE_"), .output = log});
+    EXPECT_TRUE(pid_.ok()) << pid_.status();
   }
   ~AutoscaleProcess() {
-    kill(pid_, SIGKILL);
-    waitpid(pid_, nullptr, 0);
+    if (!pid_.ok()) return;
+    kill(*pid_, SIGKILL);
+    waitpid(*pid_, nullptr, 0);
   }
   AutoscaleProcess(const AutoscaleProcess&) = delete;
   AutoscaleProcess& operator=(const AutoscaleProcess&) = delete;
@@ -68,7 +60,7 @@ class AutoscaleProcess {
 
  private:
   const std::string log_;
-  pid_t pid_;
+  absl::StatusOr<pid_t> pid_;
 };
 
 class HengedAutoscaleTest : public ::testing::Test {
