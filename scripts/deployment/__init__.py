@@ -17,6 +17,14 @@ def install(group):
     subprocess.run([os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "setup"), group], check=True)
 
 
+def shipped_build() -> str:
+    """Returns the build directory of the programs for packages and images, which depends on the default compiler."""
+    top = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
+    chosen = subprocess.run(["bash", "-c", '. scripts/lib/lib.sh && build_folder "$(shipped_preset)"'], cwd=top,
+                            check=True, stdout=subprocess.PIPE, text=True)
+    return os.path.join(top, chosen.stdout.strip())
+
+
 def judge_ends(seconds):
     """`seconds`: how long each stop of a node took. A busy machine may hold up some, so the middle one counts."""
     middle = statistics.median(seconds)

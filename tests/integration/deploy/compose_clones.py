@@ -11,10 +11,10 @@ from pathlib import Path
 import series
 
 sys.path.insert(0, os.path.join(series.TOP, "scripts"))
-from deployment import engine
+from deployment import engine, shipped_build
 from perf import processes, redis_clusters
 
-BUILD = Path(os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))).resolve()
+BUILD = Path(os.environ.get("BUILD_FOLDER") or shipped_build()).resolve()
 PROJECT_LABEL = "com.docker.compose.project"
 PROMETHEUS_IMAGE = "henge-prometheus:guide-test"
 GRAFANA_IMAGE = "henge-grafana:guide-test"
