@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -22,7 +23,9 @@ namespace {
 // A call begins no further page after this long, so that its client doesn't take the node for a silent one.
 constexpr Duration kLoopTime = std::chrono::milliseconds(250);
 // The keys that are deleted together. More would take the places of other clients' requests, or hold up their batch.
-constexpr uint32_t kDeletedKeysOfPage = 256;
+constexpr size_t kDeletedKeysAtOnce = 256;
+// A page costs a seek in each of the partition's 256 segments, however short it is.
+constexpr uint32_t kDeletedKeysOfPage = 4 * kDeletedKeysAtOnce;
 
 // Lives in the frame of RunRangeLoop.
 class RangeLoop {
@@ -117,15 +120,34 @@ class RangeLoop {
     reply_.facts.snapshot = false;
   }
 
+  // Returns whether this call deletes further keys of `page`. It always tries the first ones.
+  bool GoesOn(const RangeResult& page, size_t finished) const {
+    return finished < page.entries.size() && (finished == 0 || Now() < until_);
+  }
+
+  static std::span<RangeEntry> NextKeys(RangeResult* page, size_t finished) {
+    return std::span(page->entries).subspan(finished, std::min(kDeletedKeysAtOnce, page->entries.size() - finished));
+  }
+
   // Each delete covers the versions that the page has shown, so one that was written since stays. `finished` becomes
   // the number of keys before the first failure.
   Task<ClientReply> DeleteVersioned(RangeResult* page, size_t* finished) {
-    std::vector<Completion<ClientReply>> ends(page->entries.size());
+    ClientReply failure;
+    *finished = 0;
+    while (failure.status.ok() && GoesOn(*page, *finished)) {
+      failure = co_await DeleteTogether(NextKeys(page, *finished), finished);
+    }
+    co_return failure;
+  }
+
+  // Adds the number of keys before the first failure to `finished`.
+  Task<ClientReply> DeleteTogether(std::span<RangeEntry> entries, size_t* finished) {
+    std::vector<Completion<ClientReply>> ends(entries.size());
     for (size_t i = 0; i < ends.size(); ++i) {
       ClientRequest one{.op = ClientOp::kDelete,
                         .bucket = request_.bucket,
-                        .key = page->entries[i].key,
-                        .context = std::move(page->entries[i].context),
+                        .key = entries[i].key,
+                        .context = std::move(entries[i].context),
                         .consistency = request_.consistency,
                         .budget = TimeLeft(),
                         .patient = request_.patient,
@@ -138,11 +160,10 @@ class RangeLoop {
     ClientReply failure;
     for (size_t i = 0; i < ends.size(); ++i) {
       ClientReply reply = co_await ends[i];
-      const bool is_first_failure = failure.status.ok() && !reply.status.ok();
-      if (is_first_failure) *finished = i;
       if (reply.status.ok()) {
         ++reply_.number;
-      } else if (is_first_failure || reply.outcome == MutationOutcome::kUnknown) {
+        if (failure.status.ok()) ++*finished;
+      } else if (failure.status.ok() || reply.outcome == MutationOutcome::kUnknown) {
         failure = std::move(reply);
       }
     }
@@ -151,13 +172,14 @@ class RangeLoop {
 
   // Each key is a command of its own, so that the sequencer may end the job after any of them. `finished` becomes the
   // number of keys that are gone.
-  Task<ClientReply> DeleteTyped(const Bucket* bucket, const RangeResult* page, size_t* finished) {
+  Task<ClientReply> DeleteTyped(const Bucket* bucket, RangeResult* page, size_t* finished) {
     CommandJob job = JobInBucket(*bucket, /*writes=*/true);
-    for (const RangeEntry& entry : page->entries) job.commands.push_back({"del", entry.key});
     ClientRequest envelope = EnvelopeOfPrefix(ClientOp::kCommand, *bucket, query_);
     envelope.valid_until = request_.valid_until;
     *finished = 0;
-    while (!job.commands.empty() && (*finished == 0 || Now() < until_)) {
+    while (GoesOn(*page, *finished)) {
+      job.commands.clear();
+      for (const RangeEntry& entry : NextKeys(page, *finished)) job.commands.push_back({"del", entry.key});
       SequencedReply answer = co_await SendDeletes(&envelope, &job);
       const absl::StatusOr<JobResult> result = ResultOfJob(job, &answer);
       if (!answer.status.ok()) co_return std::move(static_cast<ClientReply&>(answer));
@@ -175,7 +197,6 @@ class RangeLoop {
         reply_.number += deleted.integer;
         ++*finished;
       }
-      job.commands.erase(job.commands.begin(), job.commands.begin() + std::ssize(result->replies));
       // The sequencer asks for this pause while reaping or a copy is behind. What doesn't fit into this call stays in
       // the throttle's account, and has a later call refused.
       const MonotonicTime paused_until = Now() + std::chrono::milliseconds(answer.retry_after_ms);

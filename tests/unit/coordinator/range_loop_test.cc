@@ -116,6 +116,37 @@ TEST_F(RangeLoopTest, TheCursorOfADeleteStopsBeforeTheFirstKeyThatIsLeft) {
   EXPECT_FALSE(reply_->done);
 }
 
+TEST_F(RangeLoopTest, ALongPageIsDeletedInGroupsUntilTheStepIsOver) {
+  std::vector<std::string> keys(600);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i] = "{u}" + std::to_string(1000 + i);
+  Begin(ClientOp::kDeleteRange, "default");
+  AnswerPage(keys, /*done=*/true);
+  for (const milliseconds took : {milliseconds(0), milliseconds(250)}) {
+    ASSERT_EQ(deletes_.size(), 256u);
+    loop_.Pass(took);
+    for (int i = 0; i < 256; ++i) Take(&deletes_).second(ClientReply());
+  }
+  EXPECT_TRUE(deletes_.empty());
+  ASSERT_TRUE(reply_.has_value());
+  EXPECT_EQ(reply_->number, 512);
+  EXPECT_EQ(reply_->cursor, CursorAfter("default", keys[511]));
+  EXPECT_FALSE(reply_->done);
+}
+
+TEST_F(RangeLoopTest, ALongTypedPageIsDeletedInSeveralJobs) {
+  JobPage page{.done = true};
+  for (int i = 0; i < 257; ++i) page.entries.push_back({"{u}" + std::to_string(1000 + i)});
+  Begin(ClientOp::kDeleteRange, "shop");
+  AnswerJob({page.Encode()});
+  EXPECT_EQ(jobs_.at(0).first->job.commands.size(), 256u);
+  AnswerJob(std::vector<std::string>(256, ":1\r\n"));
+  EXPECT_THAT(jobs_.at(0).first->job.commands, ElementsAre(ElementsAre("del", "{u}1256")));
+  AnswerJob({":1\r\n"});
+  ASSERT_TRUE(reply_.has_value());
+  EXPECT_EQ(reply_->number, 257);
+  EXPECT_TRUE(reply_->done);
+}
+
 TEST_F(RangeLoopTest, ADeleteWithoutProgressPassesTheThrottleOn) {
   for (const bool retry : {false, true}) {
     Begin(ClientOp::kDeleteRange, "default", retry);
