@@ -120,7 +120,10 @@ absl::Status Load::ReadThrough(int node, const Workload& workload, SessionOption
   options.note += " at " + NodeName(node);
   options.route = [this, node](int) { return servers_.RespPort(node); };
   if (workload.protocol == Protocol::kGrpc) {
-    const ClientOptions sdk{.tls = servers_.tls(), .connect_timeout = kSetUpTime, .endpoints_only = true};
+    // A reader has no other node to go to. With patience it would take a slow node for a frozen one behind a load
+    // balancer, and dial again. The TLS handshakes of all readers would then keep a small machine from serving any.
+    const ClientOptions sdk{
+        .tls = servers_.tls(), .connect_timeout = kSetUpTime, .retry = {.patience = Millis(0)}, .endpoints_only = true};
     HENGE_ASSIGN_OR_RETURN(options.sdk, Client::Connect(servers_.ClientAddress(node), sdk));
   }
   Member reader(workload, std::move(options), recorder_);
