@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 import series
@@ -149,20 +150,25 @@ def settings_of(path):
 def load(python, program, clone):
     """Yields a function that waits for further puts and gets. None may fail, and at the end all must be there."""
     source = program[:program.index("client.put")] + LOAD
-    with subprocess.Popen([python, "-c", source], cwd=clone, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True) as child:
+    # The client warns of each node that it loses. That is no failure, so its log goes to a file.
+    with (tempfile.NamedTemporaryFile() as log,
+          subprocess.Popen([python, "-c", source], cwd=clone, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                           stderr=log, text=True) as child):
+        def failure():
+            return processes.Failure(f"a request has failed:\n{Path(log.name).read_text()}")
+
         def advance():
             with contextlib.suppress(BrokenPipeError):
                 child.stdin.write("\n")
                 child.stdin.flush()
-            if not (line := child.stdout.readline()).strip().isdigit():
-                raise processes.Failure(f"a request has failed:\n{line}{child.stdout.read()}")
+            if not child.stdout.readline().strip().isdigit():
+                raise failure()
 
         try:
             advance()
             yield advance
-            said, _ = child.communicate(timeout=COMMAND_S)
+            child.communicate(timeout=COMMAND_S)
             if child.returncode != 0:
-                raise processes.Failure(f"a request has failed:\n{said}")
+                raise failure()
         finally:
             child.kill()
