@@ -12,6 +12,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/runtime/xoshiro.h"
 #include "tests/integration/harness/henged_cluster.h"
 #include "tests/integration/harness/own_mounts.h"
 #include "tests/support/free_address.h"
@@ -26,6 +27,14 @@ constexpr int kPutsMax = 100'000;
 constexpr size_t kValueBytes = 6000;
 
 std::string NameOf(int i) { return "key" + std::to_string(i); }
+
+// Random bytes, since the store would compress others so well that they never fill the disk.
+std::string ValueOf(int i) {
+  Xoshiro random(i);
+  std::string value(kValueBytes, '\0');
+  for (char& byte : value) byte = static_cast<char>(random.Next64());
+  return value;
+}
 
 class HengedFullDiskTest : public ::testing::Test {
  protected:
@@ -78,10 +87,9 @@ TEST_F(HengedFullDiskTest, ManyPutsFillTheDiskAndTheNodeGoesOn) {
   Start(100);
   ASSERT_TRUE(node_->AwaitReady()) << node_->Stderr();
   RawClient client(node_->client_address());
-  const std::string value(kValueBytes, 'v');
   int puts = 0;
-  RawClient::Result put = client.Put(NameOf(0), value);
-  while (put.ok() && ++puts < kPutsMax) put = client.Put(NameOf(puts), value);
+  RawClient::Result put = client.Put(NameOf(0), ValueOf(0));
+  while (put.ok() && ++puts < kPutsMax) put = client.Put(NameOf(puts), ValueOf(puts));
   EXPECT_EQ(put.status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED) << put.status.error_message();
   EXPECT_THAT(put.status.error_message(), HasSubstr("free space"));
   EXPECT_GT(static_cast<size_t>(puts) * kValueBytes, 15'000'000u);
@@ -92,7 +100,7 @@ TEST_F(HengedFullDiskTest, ManyPutsFillTheDiskAndTheNodeGoesOn) {
     return client.Delete("none").status.error_message().find("is full") != std::string::npos;
   };
   ASSERT_TRUE(HengedCluster::AwaitTrue(refuses_deletes)) << node_->Stderr();
-  for (int i = 0; i < puts; i += 97) EXPECT_THAT(client.Get(NameOf(i)).reply.values(), ElementsAre(value)) << i;
+  for (int i = 0; i < puts; i += 97) EXPECT_THAT(client.Get(NameOf(i)).reply.values(), ElementsAre(ValueOf(i))) << i;
 
   std::filesystem::remove(OnDisk("other"));
   const auto deletes = [&] { return client.Delete(NameOf(0), client.Get(NameOf(0)).reply.context()).ok(); };
