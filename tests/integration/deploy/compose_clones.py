@@ -51,8 +51,14 @@ for number in range(count):
 
 
 def debian_compose():
-    """Returns the directories for PATH that give Debian's Compose and Debian's client of the engine."""
-    return [os.path.dirname(processes.need_program("/usr/bin/docker-compose", "docker-compose"))]
+    """Returns the directory for PATH that has Debian's Compose and Debian's client of the engine."""
+    # All of /usr/bin would also bring Debian's Python, which is too old for the SDK.
+    links = Path(series.TOP, "build/peers/debian-compose")
+    links.mkdir(parents=True, exist_ok=True)
+    for name, package in ("docker-compose", "docker-compose"), ("docker", "docker.io"):
+        (links / name).unlink(missing_ok=True)
+        (links / name).symlink_to(processes.need_program(f"/usr/bin/{name}", package))
+    return [str(links)]
 
 
 def current_compose():
