@@ -265,6 +265,7 @@ std::set<PartitionId> World::UsedPartitions() const {
   for (const RecordKey& key : UsedKeys()) used.insert(key.partition);
   for (const std::string& key : provocations_->Keys()) used.insert(PartitionOf(key));
   for (const PartitionId partition : ranges_->Partitions()) used.insert(partition);
+  for (const PartitionId partition : shops_->Partitions()) used.insert(partition);
   return used;
 }
 

@@ -84,6 +84,13 @@ Task<void> ClaimWorkload::PlayRound(ShopClient* client) {
   if (!random.OneIn(5)) co_await Release(client, key);
 }
 
+std::vector<PartitionId> ClaimWorkload::Partitions() const {
+  std::vector<PartitionId> partitions;
+  partitions.reserve(keys_.size());
+  for (const Key& key : keys_) partitions.push_back(PartitionOf(key.history.key));
+  return partitions;
+}
+
 Task<bool> ClaimWorkload::ReadLast(ShopClient* client, Key* key) {
   const size_t reads = key->history.reads.size();
   co_await Read(client, key, /*from_all=*/true);

@@ -22,6 +22,8 @@ class ClaimWorkload {
   Task<void> PlayRound(ShopClient* client);
   // Reads and checks all keys. Run it after all faults and rounds have ended.
   Task<void> Judge(ShopClient* client);
+  // Returns the partitions of all keys so far.
+  std::vector<PartitionId> Partitions() const;
 
  private:
   struct Key {

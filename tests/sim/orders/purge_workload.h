@@ -5,6 +5,7 @@
 #include <deque>
 #include <string>
 
+#include "core/model/ring/slot.h"
 #include "tests/sim/orders/purge_ledger.h"
 #include "tests/sim/orders/shop_client.h"
 
@@ -18,6 +19,8 @@ class PurgeWorkload {
   Task<void> PlayRound(ShopClient* client);
   // Lists the keys of all rounds. Run it after all faults have ended.
   Task<void> Judge(ShopClient* client);
+  // In a versioned bucket the tag puts all keys into this partition.
+  PartitionId Partition() const { return PartitionOf(shelf_.prefix); }
 
  private:
   struct Round {

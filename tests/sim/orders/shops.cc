@@ -52,6 +52,12 @@ Shops::Shops(ShopPlace place, const ShopPlan& plan, uint64_t seed)
 
 ShopClient* Shops::NewClient() { return &clients_.emplace_back(place_, seed_, static_cast<int>(clients_.size())); }
 
+std::vector<PartitionId> Shops::Partitions() const {
+  std::vector<PartitionId> partitions = claims_.has_value() ? claims_->Partitions() : std::vector<PartitionId>();
+  for (const PurgeWorkload& purges : purges_) partitions.push_back(purges.Partition());
+  return partitions;
+}
+
 bool Shops::HasLevel() const {
   const auto is_behind = [](const std::unique_ptr<SimNode>& node) {
     return node->running() && node->node().ring()->state().level < kLevelOfTransactions;

@@ -34,6 +34,8 @@ class Shops {
   Task<void> Judge();
   // Judges the orders in `copy`, which was restored from a backup of `bucket`.
   Task<void> JudgeCopy(std::string bucket, std::string copy);
+  // Returns the partitions that the clients have written to, if their buckets are versioned.
+  std::vector<PartitionId> Partitions() const;
 
  private:
   ShopClient* NewClient();

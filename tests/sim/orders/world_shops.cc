@@ -65,6 +65,11 @@ void WorldShops::Start() {
   tasks_.Spawn(shops_.emplace(std::move(place), Plan(), options_.seed).Work());
 }
 
+std::vector<PartitionId> WorldShops::Partitions() const {
+  if (!shops_.has_value() || options_.typed.clients > 0) return {};
+  return shops_->Partitions();
+}
+
 bool WorldShops::AwaitTasks() {
   const auto is_idle = [this] { return tasks_.running() == 0; };
   if (world_.scheduler.RunUntilTrue(is_idle, world_.scheduler.now() + kShopsEndWithin)) return true;

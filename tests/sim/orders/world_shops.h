@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "tests/sim/orders/shops.h"
 #include "tests/sim/seams/sim_tracer.h"
@@ -19,6 +20,8 @@ class WorldShops {
   void Start();
   // Judges all keys, which advances simulated time. Call it after all faults have ended.
   void Finish();
+  // Returns the partitions that the clients have used in versioned buckets.
+  std::vector<PartitionId> Partitions() const;
 
  private:
   ShopPlan Plan() const;
