@@ -112,6 +112,11 @@ class SpaceReclaimerTest : public ::testing::Test {
   void Settle() {
     while (workers.RunAll() || loop.has_work()) loop.RunTurn();
   }
+  // Real time passes too. On a slow machine the store would look idle in the middle of a change, and reclaim a part of
+  // it. The rest may then be too little to be worth a compaction.
+  void SettleWithoutReclaiming() {
+    while (workers.RunAllBut("reclaim") || loop.has_work()) loop.RunTurn();
+  }
   // What a node does every ten seconds.
   void Idle(int seconds) {
     for (int i = 0; i < seconds; i += 10) {
@@ -139,9 +144,9 @@ class SpaceReclaimerTest : public ::testing::Test {
               const std::function<void(int, const BaseRecord&)>& change) {
     for (int i = 0; i < count; ++i) {
       if (chosen(i)) store->ReadBase(KeyOf(i), [i, &change](auto base) { change(i, base.value()); });
-      if (i % (count / 20) == 0) Settle();
+      if (i % (count / 20) == 0) SettleWithoutReclaiming();
     }
-    Settle();
+    SettleWithoutReclaiming();
   }
   void Put(
       int count, size_t bytes, const std::function<bool(int)>& chosen = [](int) { return true; }, bool alike = false) {

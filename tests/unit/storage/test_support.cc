@@ -46,6 +46,13 @@ bool ManualWorkers::RunAll() {
   return ran;
 }
 
+bool ManualWorkers::RunAllBut(std::string_view name) {
+  if (killed_) return false;
+  bool ran = false;
+  for (size_t i = 0; i < workers_.size(); ++i) ran = (workers_[i]->name() != name && workers_[i]->Run()) || ran;
+  return ran;
+}
+
 bool ManualWorkers::Run(std::string_view name) {
   if (killed_) return false;
   bool ran = false;

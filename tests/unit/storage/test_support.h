@@ -63,6 +63,8 @@ class ManualWorkers final : public WorkerFactory {
   bool RunAll();
   // The same for the workers of that name only.
   bool Run(std::string_view name);
+  // The same for the workers of all other names.
+  bool RunAllBut(std::string_view name);
   // Like a killed process: from now on nothing is handled, not even by Stop().
   void Kill() { killed_ = true; }
   void Revive() { killed_ = false; }
