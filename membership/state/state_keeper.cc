@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -38,6 +39,13 @@ auto Encoding(Reply reply) {
   };
 }
 
+// Empty if the state doesn't list the member.
+std::string_view PeerAddressOf(MemberId id, const Ring& ring) {
+  const Member* member = ring.state().FindMember(id);
+  if (member == nullptr) return {};
+  return member->peer_address;
+}
+
 }  // namespace
 
 StateKeeper::StateKeeper(MemberId self, const ShardEnvironment& home, MetaStore& engine, StoredState start,
@@ -52,7 +60,8 @@ StateKeeper::StateKeeper(MemberId self, const ShardEnvironment& home, MetaStore&
       proposer_(self, holder_, peers_, voter_, home.clock, home.executor, home.random),
       own_entry_(self, holder_, peers_, proposer_, home, hooks_.own_entry),
       recovery_voter_(self, holder_, voter_, engine, home, std::move(start.recovery), hooks_.recovery),
-      recovery_(self, holder_, recovery_voter_, home) {}
+      recovery_(self, holder_, recovery_voter_, home),
+      address_since_(holder_.ring()->version()) {}
 
 void StateKeeper::Begin() {
   begun_ = true;
@@ -87,7 +96,7 @@ void StateKeeper::RecoveryService::Serve(MemberId from, std::string body, Monoto
   const ClusterState& state = keeper_.ring()->state();
   if (state.FindMember(from) == nullptr) return reply(CheckPeerCluster(state, sender.cluster, from, sender.version));
   keeper_.recovery_voter_.Vote(from, *std::move(call), Encoding<SurvivorAnswer>(std::move(reply)));
-  keeper_.OnPeerState(from, sender.version, sender.digest);
+  keeper_.FetchIfNewer(from, sender.version, sender.digest);
 }
 
 void StateKeeper::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn reply) {
@@ -115,15 +124,21 @@ void StateKeeper::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn 
     }
     encoded(std::move(answer));
   }
-  OnPeerState(from, sender.version, sender.digest);
+  FetchIfNewer(from, sender.version, sender.digest);
 }
 
 void StateKeeper::OnPeerState(MemberId peer, StateVersion version, uint64_t digest) {
+  if (version < address_since_ && ring()->state().FindMember(peer) != nullptr) Introduce(peer);
+  FetchIfNewer(peer, version, digest);
+}
+
+void StateKeeper::FetchIfNewer(MemberId peer, StateVersion version, uint64_t digest) {
   if (holder_.Contradicts(peer, version, digest)) return;
   if (version > ring()->version() && ring()->state().FindMember(peer) != nullptr) Fetch(peer);
 }
 
 void StateKeeper::OnAdopted(const RingPtr& before, const RingPtr& now) {
+  if (PeerAddressOf(self_, *before) != PeerAddressOf(self_, *now)) address_since_ = now->version();
   recovery_voter_.OnAdopted();
   if (hooks_.adopted) hooks_.adopted(before, now);
   const bool others = before->state().MemberIds() != now->state().MemberIds();
@@ -168,6 +183,7 @@ void StateKeeper::Fetch(MemberId from) {
     fetching_.erase(from);
     if (ShutsOut(answer.status()) && hooks_.on_shut_out) hooks_.on_shut_out(from, answer.status());
     if (SaysNotKnownYet(answer.status())) Introduce(from);
+    if (answer.ok() && answer->sender.version < address_since_) Introduce(from);
     if (!HasMetAll()) return;
     if (met_all_at_ == MonotonicTime()) met_all_at_ = home_.clock.Now();
     BindIfDue();

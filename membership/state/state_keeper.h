@@ -91,11 +91,11 @@ class StateKeeper : public ControlService {
   void OnForeignCluster(ClusterId cluster) { recovery_voter_.OnForeignCluster(cluster); }
 
   // `peer` says that its state has `version` and `digest`. Fetches a newer state from it; a contradicting one raises an
-  // alarm.
+  // alarm. A peer whose state may list an earlier address of this member gets this node's state.
   void OnPeerState(MemberId peer, StateVersion version, uint64_t digest);
 
-  // Sends the state to `peer`, which doesn't know this member yet (SaysNotKnownYet). The peer can't fetch it if all
-  // members that it knows have left.
+  // Sends the state to `peer`, which doesn't know this member yet (SaysNotKnownYet), or not its address. The peer can't
+  // fetch it if all others that have it are gone.
   void Introduce(MemberId peer);
 
   const RingPtr& ring() const { return holder_.ring(); }
@@ -124,6 +124,7 @@ class StateKeeper : public ControlService {
   void OnAdopted(const RingPtr& before, const RingPtr& now);
   Task<void> KeepUp();
   void Fetch(MemberId from);
+  void FetchIfNewer(MemberId peer, StateVersion version, uint64_t digest);
   bool HasMetAll() const;
   bool Settled() const;
   absl::StatusOr<std::set<MemberId>> CheckWithout(const std::vector<std::string>& names) const;
@@ -143,6 +144,8 @@ class StateKeeper : public ControlService {
   RepeatGuard foreign_said_;
   std::set<MemberId> fetching_;
   std::set<MemberId> introducing_;
+  // From this version on, the state lists this member's present address. This process knows no state before its first.
+  StateVersion address_since_;
   MonotonicTime met_all_at_{};
   bool draining_ = false;
   bool binding_ = false;  // a binding that this node has proposed is not decided yet

@@ -253,6 +253,33 @@ TEST_F(HengedJoinTest, AMemberCatchesUpAlthoughAllThatItKnowsHaveLeft) {
   EXPECT_TRUE(HengedCluster::AwaitTrue([&back] { return back.Put("key", "value").ok(); }));
 }
 
+TEST_F(HengedJoinTest, AMemberThatHasMissedAnothersMoveLearnsItFromThatOne) {
+  auto first = Start("a", "");
+  ASSERT_TRUE(first->AwaitReady());
+  const std::vector<std::string> flags = {"--data-dir=" + scratch_ / "b", "--client-listen=" + FreeAddress(),
+                                          "--peer-listen=" + FreeAddress(), "--join=" + first->peer_address()};
+  auto away = std::make_unique<HengedProcess>(scratch_, flags);
+  ASSERT_TRUE(away->AwaitReady());
+  auto third = Start("c", first->peer_address());
+  ASSERT_TRUE(third->AwaitReady());
+  RawClient asked(third->client_address());
+  ASSERT_TRUE(HengedCluster::AwaitTrue([&asked] { return StateOf(asked).Voters().size() == 3; }));
+  away->Kill();
+  third->Kill();
+  third = Start("c", "");
+  ASSERT_TRUE(third->AwaitListening() && third->AwaitStderr("AddressChanged"));
+  first->Kill();
+
+  away = std::make_unique<HengedProcess>(scratch_, flags);
+  ASSERT_TRUE(away->AwaitListening());
+  RawClient back(away->client_address());
+  EXPECT_TRUE(HengedCluster::AwaitTrue([&] {
+    const ClusterState state = StateOf(back);
+    const Member* const moved = state.FindMemberByName("n3");
+    return moved != nullptr && moved->peer_address == third->peer_address();
+  }));
+}
+
 // The others would dial themselves.
 TEST_F(HengedJoinTest, AMemberDoesNotMoveToWhereTheOthersCanNotReachIt) {
   auto first = Start("a", "", {"--peer-advertise=192.0.2.1:7401"});

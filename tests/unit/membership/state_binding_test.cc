@@ -193,6 +193,84 @@ TEST(MovedMemberTest, TheOthersLearnItsNewAddress) {
   EXPECT_EQ(rig.state(1).version, version) << "it is told once";
 }
 
+// Member 3 gets another address, which only member 1 helps to decide. Then member 1 is gone.
+class MissedMoveTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    rig_.StartAll();
+    rig_.Pass(seconds(3));
+    // Member 2 asks nobody by itself, so it doesn't hear of the move from member 1.
+    rig_.Stop(2);
+    rig_.Start(2, /*begin=*/false);
+    rig_.Stop(3);
+    rig_.peer_addresses[3] = "elsewhere:7401";
+    rig_.lose = [this](int from, int to, ControlKind, const StateCall& call) {
+      if (to == 3 && !KnowsTheAddress(from)) return true;
+      if (to != 2) return false;
+      if (call.ask == StateAsk::kLearn) ++states_sent_;
+      if (call.ask == StateAsk::kFetch) return !answers_fetches_;
+      return misses_changes_;
+    };
+  }
+
+  void Move() {
+    rig_.Start(3);
+    rig_.Pass(seconds(5));
+    rig_.Stop(1);
+    ASSERT_TRUE(KnowsTheAddress(3));
+    ASSERT_FALSE(KnowsTheAddress(2));
+    misses_changes_ = false;
+  }
+
+  bool KnowsTheAddress(int i) { return rig_.state(i).FindMember(MemberId(3))->peer_address == "elsewhere:7401"; }
+
+  void Gossip(int from, int to) {
+    const RingPtr ring = rig_.keeper(from).ring();
+    rig_.keeper(to).OnPeerState(MemberId(static_cast<uint32_t>(from)), ring->version(), ring->digest());
+    rig_.Pass(std::chrono::milliseconds(1));
+  }
+
+  StateRig rig_{3};
+  bool misses_changes_ = true;
+  bool answers_fetches_ = false;
+  int states_sent_ = 0;
+};
+
+TEST_F(MissedMoveTest, TheMemberTellsAPeerAtTheirFirstContact) {
+  ASSERT_NO_FATAL_FAILURE(Move());
+  answers_fetches_ = true;
+  rig_.Pass(seconds(3));
+  EXPECT_TRUE(KnowsTheAddress(2));
+}
+
+TEST_F(MissedMoveTest, TheMemberTellsAPeerWhoseGossipIsOlder) {
+  ASSERT_NO_FATAL_FAILURE(Move());
+  Gossip(2, 3);
+  EXPECT_TRUE(KnowsTheAddress(2));
+}
+
+TEST_F(MissedMoveTest, TheMemberTellsAPeerAfterItsOwnRestart) {
+  ASSERT_NO_FATAL_FAILURE(Move());
+  rig_.Stop(3);
+  rig_.Start(3);
+  Gossip(2, 3);
+  EXPECT_TRUE(KnowsTheAddress(2));
+}
+
+TEST_F(MissedMoveTest, APeerThatKnowsTheAddressFetchesLaterStatesItself) {
+  misses_changes_ = false;
+  rig_.Start(3);
+  rig_.Pass(seconds(5));
+  misses_changes_ = true;
+  ASSERT_TRUE(rig_.Change(3, Create("a")).ok());
+  ASSERT_LT(rig_.state(2).version, rig_.state(3).version);
+  states_sent_ = 0;
+  Gossip(2, 3);
+  EXPECT_EQ(states_sent_, 0);
+  Gossip(3, 2);
+  EXPECT_EQ(rig_.state(2).version, rig_.state(3).version);
+}
+
 // Two processes on copies of one disk could vote for two states, and each could have its own address listed in turn.
 TEST(MovedMemberTest, P7OneOfTwoProcessesNeitherVotesNorProposes) {
   StateRig rig(3);
