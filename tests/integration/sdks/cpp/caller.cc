@@ -23,6 +23,12 @@ std::string Line::Part(size_t index) const {
   return index < parts.size() ? parts[index] : "";
 }
 
+std::string BytesOfHex(const std::string& hex) {
+  std::string bytes;
+  for (size_t at = 0; at < hex.size(); at += 2) bytes += static_cast<char>(std::stoi(hex.substr(at, 2), nullptr, 16));
+  return bytes;
+}
+
 std::string Ending::Text() const {
   if (status.ok()) return "ok";
   if (outcome == Outcome::kApplied) return "error";

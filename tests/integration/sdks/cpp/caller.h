@@ -31,6 +31,9 @@ struct Line {
   std::vector<std::string> Parts() const;
 };
 
+// Abseil has no form of this that Debian 12 offers and Debian 13 doesn't deprecate.
+std::string BytesOfHex(const std::string& hex);
+
 struct Ending {
   absl::Status status;
   Outcome outcome = Outcome::kNotApplied;

@@ -102,7 +102,7 @@ std::optional<WriteResult> Write(Client& client, const Line& line) {
     return client.PutIf(key, "2", WriteCondition::Unchanged(context), options);
   }
   if (call == "write-over" || call == "write-if" || call == "delete-over") {
-    const std::string context = absl::HexStringToBytes(line.Part(2));
+    const std::string context = BytesOfHex(line.Part(2));
     if (call == "write-if") return client.PutIf(key, line.Part(1), WriteCondition::Unchanged(context), options);
     return call == "write-over" ? client.Put(key, line.Part(1), context, options)
                                 : client.Delete(key, context, options);
@@ -175,9 +175,9 @@ std::optional<Ending> CallOnKeys(Client& client, const Line& line) {
   RangeOptions range{.bucket = options.bucket, .timeout = options.timeout};
   if (call == "scan") return Iterate(client.ScanAll(scan));
   if (call == "range") return Iterate(OrderedRange(client, key, range));
-  if (call == "scan-page") return Of(client.Scan(absl::HexStringToBytes(line.Part(1)), scan), ShowPage<ScanPage>);
+  if (call == "scan-page") return Of(client.Scan(BytesOfHex(line.Part(1)), scan), ShowPage<ScanPage>);
   if (call == "range-page") {
-    range.cursor = absl::HexStringToBytes(line.Part(1));
+    range.cursor = BytesOfHex(line.Part(1));
     range.limit = std::stoul(line.Part(2));
     return Of(ReadRange(client, key, range), ShowPage<RangePage>);
   }

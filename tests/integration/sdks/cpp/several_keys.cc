@@ -21,7 +21,7 @@ TransactItem ItemOf(const std::string& text) {
   }
   if (!parts[3].empty()) item = item.WithTtl(Millis(std::stoll(parts[3])));
   if (parts[4].empty()) return item;
-  return parts[4] == "absent" ? item.IfAbsent() : item.IfUnchanged(absl::HexStringToBytes(parts[4]));
+  return parts[4] == "absent" ? item.IfAbsent() : item.IfUnchanged(BytesOfHex(parts[4]));
 }
 
 std::vector<TransactItem> ItemsOf(const Line& line) {
@@ -73,7 +73,7 @@ Ending LoopOverRange(Client& client, const Line& line) {
   const RangeLoopOptions options{.bucket = line.options.bucket,
                                  .start = line.Part(1),
                                  .end = line.Part(2),
-                                 .cursor = absl::HexStringToBytes(line.Part(3)),
+                                 .cursor = BytesOfHex(line.Part(3)),
                                  .timeout = line.options.timeout};
   const RangeCount result = line.call == "count-range" ? CountRange(client, line.Part(0), options)
                                                        : DeleteRange(client, line.Part(0), options);

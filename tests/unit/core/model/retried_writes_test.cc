@@ -81,7 +81,7 @@ TEST(RetriedWritesTest, AContextCarriesThemAndWhatWasShown) {
   Context context{.vv = VvOf({DotOf(1, 1)})};
   context.retried.Raise(kWrite, {.of_client = 2});
   for (const std::optional<ShownVersions>& shown :
-       {std::optional<ShownVersions>(), std::optional(ShownVersions()),
+       {std::optional<ShownVersions>(), std::optional<ShownVersions>(std::in_place),
         std::optional(ShownVersions{.writes = {kWrite, kOther}, .has_value = true})}) {
     context.shown = shown;
     const std::string sealed = SealContext(context, ClusterId(9), BucketId(3), "key");
