@@ -198,7 +198,13 @@ TEST_F(ClientCallTest, ASloppyPutThatCannotReadIsMadeBlindAndSaysSo) {
   const WriteResult sloppy = client_.Put("k", "v", {}, {.timeout = Millis(1000)});
   EXPECT_TRUE(sloppy.ok()) << sloppy.status;
   EXPECT_TRUE(sloppy.blind);
-  const WriteResult strict = client_.Put("k", "v", {}, {.quorum = Quorum().Strict(), .timeout = Millis(300)});
+  // The attempts end this put, because the last one before a deadline may get its answer too late on a busy machine.
+  ClientOptions options;
+  options.retry.attempts_max = 3;
+  auto brief = Client::Connect(cluster_.endpoints(), options);
+  ASSERT_TRUE(brief.ok()) << brief.status();
+  EXPECT_TRUE(brief->Put("k", "v").blind);
+  const WriteResult strict = brief->Put("k", "v", {}, {.quorum = Quorum().Strict()});
   EXPECT_EQ(strict.status.code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(strict.outcome, Outcome::kNotApplied);
   EXPECT_FALSE(strict.blind);
