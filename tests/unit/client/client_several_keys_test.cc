@@ -12,6 +12,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "henge/range.h"
 #include "henge/transact.h"
+#include "tests/support/proto_text.h"
 #include "tests/unit/client/fake_node.h"
 
 namespace henge {
@@ -102,7 +103,7 @@ TEST_F(SeveralKeysTest, ATransactionIsOneRequestWithAllItsItems) {
   EXPECT_EQ(sent.key(), "p");
   EXPECT_EQ(sent.sites(), 1u);
   std::vector<std::string> items;
-  for (const v1::Item& item : sent.items()) items.push_back(item.ShortDebugString());
+  for (const v1::Item& item : sent.items()) items.push_back(ProtoText(item));
   EXPECT_THAT(items, ElementsAre(R"(kind: KIND_PUT key: "p" value: "v" ttl_ms: 0 if_absent: true)",
                                  R"(kind: KIND_INCREMENT key: "i" delta: -5)",
                                  R"(kind: KIND_DELETE key: "d" if_unchanged: "seen")", R"(key: "c")"));
@@ -195,7 +196,7 @@ TEST_F(SeveralKeysTest, ACountAddsUpItsStepsAndKeepsTheFactsOfAPartialOne) {
   EXPECT_EQ(result.count, 7u);
   EXPECT_EQ(result.cursor, "");
   EXPECT_TRUE(result.facts.partial);
-  EXPECT_EQ(node().requests().at(2).range().ShortDebugString(), R"(start: "{t}a" end: "{t}z" cursor: "c2")");
+  EXPECT_EQ(ProtoText(node().requests().at(2).range()), R"(start: "{t}a" end: "{t}z" cursor: "c2")");
 }
 
 TEST_F(SeveralKeysTest, ACountInAMissingBucketIsNoCountOfZero) {

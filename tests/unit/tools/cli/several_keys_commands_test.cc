@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/model/ring/bucket_changes.h"
+#include "tests/support/proto_text.h"
 #include "tests/unit/tools/cli/cli_fixture.h"
 
 namespace henge::cli {
@@ -22,7 +23,7 @@ class SeveralKeysCommandsTest : public CliTest {
     std::vector<std::string> items;
     for (size_t i = 0; i < cluster_.size(); ++i) {
       for (const v1::Request& request : cluster_.node(i).requests()) {
-        for (const v1::Item& item : request.items()) items.push_back(item.ShortDebugString());
+        for (const v1::Item& item : request.items()) items.push_back(ProtoText(item));
       }
     }
     return items;
