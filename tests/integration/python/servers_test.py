@@ -2,6 +2,8 @@
 
 import asyncio
 import itertools
+import re
+import sys
 import threading
 import time
 import unittest
@@ -11,11 +13,16 @@ from fixture import TIMEOUT_S, SdkTest, henge
 from henge._bounds import RetryQuota
 
 MANY = 3000  # More calls than one connection takes.
+# An older Python ends a thread that wakes up during the exit. If that is one which gRPC has in gevent's pool, greenlet
+# complains, also in a program without Henge.
+GREENLET_AT_EXIT = re.compile(r"^greenlet: .*(is the process terminating|Interpreter is finalizing).*\n", re.MULTILINE)
 
 
 class ServersTest(SdkTest):
     def printed(self, text):
         printed, errors = self.program(text).communicate(timeout=TIMEOUT_S)
+        if sys.version_info < (3, 14):
+            errors = GREENLET_AT_EXIT.sub("", errors)
         self.assertEqual(errors, "")
         return printed.split()
 
