@@ -9,8 +9,8 @@ endfunction()
 henge_check(tree 180 ${Python3_EXECUTABLE} scripts/check)
 # It is the longest test of the default suite, so it begins first.
 set_tests_properties(check.tree PROPERTIES COST 55)
-henge_check(headers 1500 ${Python3_EXECUTABLE} scripts/dev/check_headers ${CMAKE_BINARY_DIR})
-# As long as the rest of the default suite, the first time in a build folder: .ci/run --full runs it.
+henge_check(headers 3600 ${Python3_EXECUTABLE} scripts/dev/check_headers ${CMAKE_BINARY_DIR})
+# Its first run in a build folder takes half an hour on two slow cores, so only .ci/run --full runs it.
 set_tests_properties(check.headers PROPERTIES PROCESSORS 2 LABELS release)
 
 # The pages that scripts/dev/reference writes. The first of them also alone, since it changes most often.
