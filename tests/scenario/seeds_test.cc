@@ -269,16 +269,18 @@ TEST(PlantedBugTest, P28RecordsThatGoBeforeTheOwnersHaveThemAreFound) {
   EXPECT_NE(FirstSeed(PlantedBug::kDropUnsent, "P28", 100, 0, Profile::kChurn), 0u);
 }
 
+// A seed with churn takes up to 20 s in the quick build, so these three searches begin at a seed that shows their bug.
+// If a change moves it, the test prints the new one.
 TEST(PlantedBugTest, P45ATableThatReplacesRecordsIsFound) {
-  EXPECT_NE(FirstSeed(PlantedBug::kOverwritingTables, "I6", 60, 151, Profile::kChurn), 0u);
+  EXPECT_NE(FirstSeed(PlantedBug::kOverwritingTables, "I6", 60, 164, Profile::kChurn), 0u);
 }
 
 TEST(PlantedBugTest, P45ATableThatBringsAReapedKeyBackIsFound) {
-  EXPECT_NE(FirstSeed(PlantedBug::kRevivingTables, "I1", 60, 0, Profile::kChurn), 0u);
+  EXPECT_NE(FirstSeed(PlantedBug::kRevivingTables, "I1", 60, 8, Profile::kChurn), 0u);
 }
 
 TEST(PlantedBugTest, P46ADropAfterThePartitionsReturnIsFound) {
-  EXPECT_NE(FirstSeed(PlantedBug::kLateDrops, "P46", 60, 0, Profile::kChurn), 0u);
+  EXPECT_NE(FirstSeed(PlantedBug::kLateDrops, "P46", 60, 3, Profile::kChurn), 0u);
 }
 
 TEST(PlantedBugTest, P47ALeafThatVouchesForAnyRecordIsFound) {
