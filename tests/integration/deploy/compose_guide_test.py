@@ -223,8 +223,10 @@ class Guide(Case):
         self.await_doctor(5)
         self.assertIn("name a new file", self.refusal("deploy/cluster backup ~/monday.tar"))
         self.assertIn("is not from", self.refusal("deploy/cluster restore README.md"))
-        self.sh("head -c 20000 ~/monday.tar >~/cut.tar")
-        self.assertIn("damaged", self.refusal("deploy/cluster restore ~/cut.tar"))
+        # The first cut lies within the second header, where tar itself notices nothing.
+        for size in (600, 20000):
+            self.sh(f"head -c {size} ~/monday.tar >~/cut.tar")
+            self.assertIn("is damaged: its end is missing", self.refusal("deploy/cluster restore ~/cut.tar"))
         self.sh("deploy/cluster restore ~/monday.tar --into default=monday")
         self.assertEqual(self.sh("deploy/cluster henge get -b monday greeting"), "hello")
 
