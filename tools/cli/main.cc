@@ -10,6 +10,7 @@
 #include "absl/synchronization/mutex.h"
 #include "henge/client.h"
 #include "platform/os/standard_streams.h"
+#include "platform/tls/openssl_exit.h"
 #include "tools/cli/run_cli.h"
 
 namespace {
@@ -27,6 +28,7 @@ bool OutputHasNoReader() {
 }  // namespace
 
 int main(int argc, char** argv) {
+  henge::SkipOpensslCleanupAtExit();
   henge::SilenceGrpcLog();
   // Debian's Abseil looks for deadlocks each time gRPC takes a lock, which costs time.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);

@@ -4,6 +4,7 @@
 
 #include "core/base/status_macros.h"
 #include "platform/tls/credentials.h"
+#include "platform/tls/openssl_exit.h"
 
 namespace henge::sdk {
 
@@ -14,10 +15,13 @@ absl::StatusOr<std::shared_ptr<TlsSource>> TlsSource::Open(const TlsOptions& opt
   if (has_texts && !files.empty()) {
     return absl::InvalidArgumentError("TlsOptions has both names of files and PEM texts: give only one kind");
   }
-  if ((has_texts || !files.empty()) && options.ca.empty() && options.ca_pem.empty()) {
+  const bool encrypts = has_texts || !files.empty();
+  if (encrypts && options.ca.empty() && options.ca_pem.empty()) {
     return absl::InvalidArgumentError(
         "an encrypted connection needs the authorities that sign the nodes' certificates");
   }
+  // New versions of gRPC do this themselves, but too late, since the checks below use OpenSSL first.
+  if (encrypts) SkipOpensslCleanupAtExit();
   if (has_texts) {
     HENGE_RETURN_IF_ERROR(CheckTlsTexts(texts, {.certificate = "TlsOptions::certificate_pem",
                                                 .key = "TlsOptions::key_pem",

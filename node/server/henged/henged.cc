@@ -23,6 +23,7 @@
 #include "platform/os/usable_cpu.h"
 #include "platform/os/usable_memory.h"
 #include "platform/runtime/error_output.h"
+#include "platform/tls/openssl_exit.h"
 
 extern char** environ;
 
@@ -129,6 +130,7 @@ int Main(int argc, char** argv) {
 }  // namespace henge
 
 int main(int argc, char** argv) {
+  henge::SkipOpensslCleanupAtExit();
   // Abseil as it is packaged looks for deadlocks at each of gRPC's locks.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   return henge::Main(argc, argv);

@@ -4,4 +4,4 @@ henge_test(client_test
           client_call_test.cc client_routing_test.cc client_retry_test.cc client_busy_key_test.cc client_ring_test.cc client_batch_test.cc
           client_update_test.cc update_model_test.cc update_plan_test.cc client_scan_test.cc client_teardown_test.cc admin_test.cc
           call_slots_test.cc client_close_test.cc client_several_keys_test.cc
-  DEPS henge_client henge_fake_node LABELS unit-grpc)
+  DEPS henge_client henge_fake_node OpenSSL::Crypto LABELS unit-grpc)

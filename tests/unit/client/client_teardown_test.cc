@@ -1,10 +1,13 @@
 // The end of a client, on any thread that drops its last copy.
 #include <gmock/gmock.h>
+#include <openssl/crypto.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <optional>
 #include <thread>
 
+#include "absl/strings/match.h"
 #include "henge/client.h"
 #include "tests/unit/client/fake_node.h"
 
@@ -44,6 +47,21 @@ TEST(ClientTeardownTest, CallsThatWaitForTheirNextAttemptAreCancelledToo) {
     cluster.node(0).AwaitRequests(10);
   }
   EXPECT_EQ(cancelled, 10);
+}
+
+// Exits with 0 if OpenSSL is usable after its own exit handler would have run.
+[[noreturn]] void UseTlsAndExit() {
+  std::atexit([] { std::_Exit(OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CRYPTO_STRINGS, nullptr) == 1 ? 0 : 1); });
+  ClientOptions options;
+  options.tls.ca_pem = "OpenSSL reads this, and finds no certificate";
+  const absl::Status status = Client::Connect("127.0.0.1:1", options).status();
+  if (!absl::StrContains(status.message(), "holds no PEM certificate")) std::_Exit(2);
+  std::exit(3);
+}
+
+TEST(ClientTeardownTest, ThreadsOfGrpcMayUseOpensslWhileTheProgramExits) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");  // a new process, which has not used OpenSSL yet
+  EXPECT_EXIT(UseTlsAndExit(), ::testing::ExitedWithCode(0), "");
 }
 
 TEST(ClientTeardownTest, ACopyKeepsTheClientAlive) {

@@ -17,6 +17,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
+#include "platform/tls/openssl_exit.h"
 #include "tools/chaos/program/fault_report.h"
 #include "tools/chaos/program/fault_run.h"
 
@@ -126,6 +127,7 @@ int RunAll(const Options& options) {
 }  // namespace henge::chaos
 
 int main(int argc, char** argv) {
+  henge::SkipOpensslCleanupAtExit();
   henge::chaos::Options options;
   if (!henge::chaos::Parse(argc, argv, &options)) {
     std::fprintf(stderr,
