@@ -23,7 +23,6 @@
 #include "platform/os/usable_cpu.h"
 #include "platform/os/usable_memory.h"
 #include "platform/runtime/error_output.h"
-#include "platform/tls/openssl_exit.h"
 
 extern char** environ;
 
@@ -130,8 +129,9 @@ int Main(int argc, char** argv) {
 }  // namespace henge
 
 int main(int argc, char** argv) {
-  henge::SkipOpensslCleanupAtExit();
   // Abseil as it is packaged looks for deadlocks at each of gRPC's locks.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-  return henge::Main(argc, argv);
+  // No exit handler runs, since OpenSSL's would free what threads of gRPC may still use. SkipOpensslCleanupAtExit()
+  // would come too late here: cpp-httplib starts OpenSSL before main(). Main() flushes all that it writes.
+  _exit(henge::Main(argc, argv));
 }

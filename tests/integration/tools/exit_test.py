@@ -10,7 +10,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "resp"))
 from wire import BUILD, HENGE, TIMEOUT_S, Nodes
 
 WATCHED = ["env", f"LD_PRELOAD={Path(BUILD, 'lib', 'tests', 'libhenge-test-openssl-exit.so')}"]
-USABLE = "OpenSSL is usable at the end"
 
 
 class WatchedNodes(Nodes):
@@ -22,17 +21,21 @@ class ExitTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
+    def assert_usable(self, errors):
+        self.assertIn("OpenSSL is watched", errors)
+        self.assertNotIn("OpenSSL is freed", errors)
+
     def watch(self, *command):
         return subprocess.run([*WATCHED, *command], capture_output=True, text=True, check=True, timeout=TIMEOUT_S).stderr
 
     def test_a_node_and_a_command_with_tls(self):
         with WatchedNodes(self.folder, ("--shards=1",), size=1, tls=True) as nodes:
-            self.assertIn(USABLE, self.watch(*nodes.henge_command("status")))
+            self.assert_usable(self.watch(*nodes.henge_command("status")))
             nodes.stop(0)
-            self.assertIn(USABLE, nodes.log(0))
+            self.assert_usable(nodes.log(0))
 
     def test_a_command_that_uses_openssl_without_the_sdk(self):
-        self.assertIn(USABLE, self.watch(HENGE, "pki", "init", "--dir", self.folder / "pki"))
+        self.assert_usable(self.watch(HENGE, "pki", "init", "--dir", self.folder / "pki"))
 
 
 if __name__ == "__main__":
