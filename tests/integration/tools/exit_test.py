@@ -26,7 +26,8 @@ class ExitTest(unittest.TestCase):
         self.assertNotIn("OpenSSL is freed", errors)
 
     def watch(self, *command):
-        return subprocess.run([*WATCHED, *command], capture_output=True, text=True, check=True, timeout=TIMEOUT_S).stderr
+        done = subprocess.run([*WATCHED, *command], capture_output=True, text=True, check=True, timeout=TIMEOUT_S)
+        return done.stderr
 
     def test_a_node_and_a_command_with_tls(self):
         with WatchedNodes(self.folder, ("--shards=1",), size=1, tls=True) as nodes:
