@@ -156,7 +156,8 @@ class CoordinationTest(SdkTest):
                     while due:
                         client.execute("GET", "none", bucket="typed"), client.get("none")
             print(client.execute("INCR", "interrupts", bucket="typed"))""")
-        self.assertEqual(process.communicate(timeout=TIMEOUT_S)[0], "1\n")
+        printed, errors = process.communicate(timeout=TIMEOUT_S)
+        self.assertEqual(printed, "1\n", errors)
 
     def test_a_cancelled_task_leaves_the_queue_and_the_lock(self):
         async def hold(inside):
