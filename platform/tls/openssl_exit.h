@@ -1,4 +1,4 @@
-// What OpenSSL does when the process exits.
+// Turns off OpenSSL's exit handler.
 #pragma once
 
 namespace henge {
