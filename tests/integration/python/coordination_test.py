@@ -141,20 +141,24 @@ class CoordinationTest(SdkTest):
         self.assertIsNone(self.locks.leader("first"))
 
     def test_a_client_outlasts_interrupts_at_any_point(self):
+        # The loop needs a function of its own. Python 3.13 leaves the jump that repeats a loop outside of the with
+        # block around it, so an interrupt at that jump would end the program.
         process = self.program("""
             import contextlib, signal
             def interrupt(*_):
                 global due
                 due = False
                 raise KeyboardInterrupt
+            def call_while_due():
+                while due:
+                    client.execute("GET", "none", bucket="typed"), client.get("none")
             signal.signal(signal.SIGALRM, interrupt)
             client.connect()
             for i in range(1, 400):
                 due = True
                 with contextlib.suppress(KeyboardInterrupt):
                     signal.setitimer(signal.ITIMER_REAL, i / 1e5)
-                    while due:
-                        client.execute("GET", "none", bucket="typed"), client.get("none")
+                    call_while_due()
             print(client.execute("INCR", "interrupts", bucket="typed"))""")
         printed, errors = process.communicate(timeout=TIMEOUT_S)
         self.assertEqual(printed, "1\n", errors)
