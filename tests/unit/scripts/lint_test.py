@@ -84,9 +84,17 @@ class LintTest(unittest.TestCase):
 
     def tidy(self, *sources, with_tests=True):
         """Runs the clang-tidy check for a build that compiles `sources` as one unit. Returns its status and output."""
-        unit = self.write("build/unity_0_cxx.cxx", "".join(f'#include "{self.top}/{path}"\n' for path in sources))
-        self.write("build/compile_commands.json", json.dumps(
-            [{"directory": self.top, "file": unit, "command": f"c++ -std=c++20 -I{self.top} -c {unit}"}]))
+        return self.tidy_units([(sources, "")], with_tests)
+
+    def tidy_units(self, units, with_tests=True):
+        """The same for several units, each a pair of its sources and its flags."""
+        commands = []
+        for number, (sources, flags) in enumerate(units):
+            unit = self.write(f"build/unity_{number}_cxx.cxx",
+                              "".join(f'#include "{self.top}/{path}"\n' for path in sources))
+            commands.append({"directory": self.top, "file": unit,
+                             "command": f"c++ -std=c++20 -I{self.top} {flags} -o {number}.o -c {unit}"})
+        self.write("build/compile_commands.json", json.dumps(commands))
         with mock.patch.object(TIDY, "TOP", self.top), contextlib.redirect_stdout(io.StringIO()) as said:
             return TIDY.tidy_new(os.path.join(self.top, "build"), 1, with_tests), said.getvalue()
 
@@ -118,6 +126,36 @@ class LintTest(unittest.TestCase):
         self.assertEqual(self.tidy(*sources, with_tests=False), (0, ""))
         self.write("core/new.cc", BAD_NAME)
         self.assertIn("core/new.cc:1:", self.tidy(*sources, with_tests=False)[1])
+
+    def test_tidy_judges_units_of_the_same_flags_in_one_run(self):
+        self.write("core/a.cc", BAD_NAME)
+        self.write("core/b.cc", BAD_NAME.replace("F()", "G()"))
+        with mock.patch.object(TIDY, "run_one", wraps=TIDY.run_one) as run_one:
+            status, said = self.tidy_units([(["core/a.cc"], ""), (["core/b.cc"], "")])
+        self.assertEqual((status, run_one.call_count), (1, 1))
+        self.assertIn("core/a.cc:1:", said)
+        self.assertIn("core/b.cc:1:", said)
+
+    def test_tidy_judges_each_unit_with_its_own_flags(self):
+        self.write("core/a.cc", "")
+        self.write("core/b.cc", f"#ifdef OF_B\n{BAD_NAME}#endif\n")
+        status, said = self.tidy_units([(["core/a.cc"], ""), (["core/b.cc"], "-DOF_B")])
+        self.assertEqual(status, 1)
+        self.assertIn("core/b.cc:2:", said)
+
+    def test_tidy_lets_two_units_define_the_same_name(self):
+        units = [(["core/a.cc"], ""), (["core/b.cc"], "")]
+        constant = "constexpr int kBytesMax = 1;\n"
+        self.write("core/a.cc", constant)
+        self.write("core/b.cc", constant)
+        self.assertEqual(self.tidy_units(units), (0, ""))
+        for fault in (BAD_NAME, "this is no program\n"):
+            with self.subTest(fault):
+                self.write("core/b.cc", constant + fault)
+                status, said = self.tidy_units(units)
+                self.assertEqual(status, 1)
+                self.assertIn("core/b.cc:2:", said)
+                self.assertNotIn("redefinition", said)
 
     def test_tidy_refuses_a_new_file_that_nothing_compiles(self):
         self.write("core/forgotten.cc", "")
